@@ -74,9 +74,8 @@ export function applyBatch(application: Application, batch: Batch): void {
 }
 
 /**
- * Converts the state for a new protocol version, and makes this round erase old data. Each server then takes a
- * checkpoint and removes all earlier rounds and snapshots, so that it never needs the rules of the old version again
- * (ADR 26).
+ * Converts the state for a new protocol version, and triggers an erasure in this round. The erasure makes each server write a snapshot and
+ * delete all earlier rounds and snapshots, so that it never has to replay them with the old version's rules (ADR 26).
  */
 function onVersionSwitch({ state }: Application, from: number): void {
   state.unerased.hasCopies = true;
@@ -89,7 +88,7 @@ function onVersionSwitch({ state }: Application, from: number): void {
 function applyEntry(application: Application, entry: Entry): void {
   const { state } = application;
   if (entry.type === 'log-id') {
-    // Only the first log ID counts. A leader that had not learned it yet may have proposed another.
+    // Only the first `log-id` entry counts. A later leader that did not know of that entry yet may have proposed a second ID.
     if (hasLogId(state.logId)) return;
     state.logId = entry.id;
     state.cluster = withVersion(state.cluster, entry.version);

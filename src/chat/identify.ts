@@ -69,8 +69,8 @@ function sourceOf(state: ChatState, { code, isPasskey = false }: Open): Credenti
 }
 
 /**
- * Returns the unused bot token that was registered with this public key. A member could register somebody else's key as
- * a token, so a login that asks for a nick, as a person's does, never matches.
+ * Returns the unused bot token that was registered with this public key. A member could register somebody else's key as a
+ * token to capture their login. So a login that asks for a nick, as every person's login does, never matches a token.
  */
 function tokenMadeWithKey(state: ChatState, open: Open): Credential | undefined {
   if (open.nick !== '' || !state.isEnabled(VERSION_0_6)) return undefined;
@@ -98,8 +98,8 @@ function refuseSource(state: ChatState, person: Person, source: Credential): Ref
  */
 function identifyByJoinLink(state: ChatState, open: Open, link: Credential, owner?: Person): Identity | Refusal {
   if (owner) {
-    // A person who has claimed an imported account opens the link again with the name that they first gave, so match
-    // that too.
+    // Somebody who has claimed an imported account opens the join link again with the name that they typed at first,
+    // which is not that account's nick. So also match the name in the account's profile.
     const isSame =
       isRequestedPerson(state, owner, open) ||
       state.table(Profiles).keys('name', comparableName(open.nick)).has(owner.key);

@@ -151,7 +151,7 @@ export class ChatMachine extends ChatState {
 
 /** Sets the members of each room, in the order of joining. */
 function restoreMembers(people: Iterable<Person>, rooms: ReadonlyMap<string, EditableRoom>): void {
-  // Two lists avoid an object for each membership, which would raise the peak memory of a start.
+  // Use two parallel arrays instead of one object for each membership, to lower the peak memory use at startup.
   const byRoom = new Map<string, { readonly members: string[]; readonly joins: number[] }>();
   for (const person of people) {
     person.rooms.forEach((join, room) => {

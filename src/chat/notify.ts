@@ -25,8 +25,8 @@ import {
 } from './values/notified';
 
 /**
- * Completes a reply whose parent did not exist yet when the server received it (`early`), by finding the parent among
- * this round's events. If the parent is in an earlier round, the reply stays `early`, and must be proposed again.
+ * Fills in the thread of a reply whose parent message did not exist yet when the server received the reply (`early`). The parent is
+ * searched among this round's events. If it is in an earlier round, the result keeps `early`, and the reply must be proposed again.
  */
 export function withParent({ state, runs }: Application, sender: PersonKey, resolution: Resolution): Resolution {
   if (!resolution.early) return resolution;
@@ -109,7 +109,8 @@ export function notify(application: Application, actor: Actor, resolution: Resol
     }
   }
 
-  // An edit that adds `@channel` lists each member, because some have read the message, or were already notified of it.
+  // If an edit adds `@channel`, record each member as a separate recipient instead of the room as a whole, because some
+  // members have already read the message, or were already notified of it.
   const members =
     edited && everyone === 'channel' ? others(edited.everyone === everyone ? inInboxOf : numbersOf(listeners)) : [];
   const named = [...mention, ...here, ...keyword, ...members];

@@ -67,9 +67,9 @@ export function applySweep(application: Application): void {
 }
 
 /**
- * Deletes a conversation's expired history up to the checkpoint `to`. If history is already deleted exactly that far,
- * this only records the time of the next message, so that the leader need not read it again. The entry may arrive late,
- * when more is already deleted or the retention limit has been raised; it then does nothing.
+ * Deletes a conversation's expired history up to the checkpoint `to`. If the history is already deleted exactly that far, this only records
+ * the time of the oldest remaining message, so that the leader need not read that message again. The log entry may be applied late, when
+ * more is already deleted or the retention limit has been raised. It then does nothing.
  */
 export function applyExpireMessages(application: Application, key: string, to: Mark): void {
   const { state, monotonicTime } = application;

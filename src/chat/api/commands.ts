@@ -147,7 +147,10 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
 
 // ---- Entries of the log -------------------------------------------------------------------------------------------
 
-/** Commands of one session with consecutive sequence numbers. The client encodes them, and every log has the same bytes. */
+/**
+ * A group is a list of commands of one session, with consecutive sequence numbers. The client encodes it, and the servers
+ * store those bytes unchanged.
+ */
 export const Group = checked(
   typed('group', {
     session: SessionId,
@@ -250,7 +253,7 @@ const Open = typed('open', {
 });
 export type Open = Of<typeof Open>;
 
-/** A server reports that these sessions are connected to it, although the log has them as offline. */
+/** A server reports that these sessions are connected to it, although the replicated state lists them as offline. */
 const Touch = typed('touch', { server: count, sessions: listOf(SessionId, MAX_TOUCH_SESSIONS) });
 export type Touch = Of<typeof Touch>;
 
@@ -310,8 +313,8 @@ export const Entry = union(
   ReportBackup,
   AnnounceAlerts,
   /**
-   * Deletes a conversation's history up to a point that the leader has found by reading it, if that point has passed
-   * the retention limit (ADR 90).
+   * Deletes the oldest messages of a direct conversation, up to the point `to`, if they are older than the retention
+   * limit. The leader finds that point by reading the conversation's history (ADR 90).
    */
   typed('expire-messages', { room: text, to: Mark }),
 );

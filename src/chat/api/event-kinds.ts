@@ -101,17 +101,14 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
   }
 }
 
-/**
- * The history's indexes represent each reply by a `reply` event. This returns the index of the message that such an
- * event stands for.
- */
+/** Returns the message index of the reply that a `reply` event refers to. The history's indexes list such events instead of the replies. */
 export function replyIndexOf({ details }: { readonly details?: string | undefined }): number {
   return { replyIndex: 0, ...decodeDetails('reply', details) }.replyIndex;
 }
 
 // ---- Displaying events --------------------------------------------------------------------------------------------
 
-/** Formats an event as one sentence. @param event with its details decoded */
+/** Formats an event as one sentence. The event's details must already be decoded. */
 export function formatEvent(kind: EventKind, event: Happened): string {
   return KINDS.get(kind)?.format(event as never) ?? '';
 }
@@ -125,7 +122,7 @@ export function outlivesTarget(kind: string): boolean {
   return KINDS.get(kind as EventKind)?.outlivesTarget === true;
 }
 
-/** Applies an event, such as an edit or a reaction, to its target message. @param event with its details decoded */
+/** Applies an event, such as an edit or a reaction, to its target message. The event's details must already be decoded. */
 export function amended<Message extends Happened & MessageMarks>(
   message: Message,
   kind: string,

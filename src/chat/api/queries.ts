@@ -50,8 +50,8 @@ export function problemIn({ what, args }: QueryCall): string | undefined {
   const fields = QUERIES.get(what)?.args;
   if (!fields) return 'the field "what" has to be the name of a query';
   try {
-    // The JSON form accepts only names in these arguments, so blank out numeric IDs for that check. The round trip
-    // through the wire form below checks whether the query accepts an ID.
+    // In JSON, these arguments must be names, so replace numeric IDs by '' before the JSON check. The conversion to the
+    // wire format and back, below, then checks whether the query accepts an ID.
     const ids = ['room', 'nick', 'owner', 'group'].flatMap((key) => (isCount(Object(args)[key]) ? [[key, '']] : []));
     fromExactJson(fields, ids.length > 0 ? { ...args, ...Object.fromEntries(ids) } : args);
     fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);

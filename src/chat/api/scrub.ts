@@ -47,7 +47,7 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
   });
 }
 
-/** Whether an event is an edit or a topic that a later one has replaced. */
+/** Whether an event is an edit or a topic change whose text has been replaced by a later edit or topic change. */
 export function isSuperseded(
   erasure: Erasure,
   { kind, position, target = TOPIC, texts }: EventRun,
@@ -87,7 +87,7 @@ function tombstoneOf(run: EventRun): Partial<EventRun> {
   return details === '{}' ? BLANK : { ...BLANK, details };
 }
 
-/** These runs as readers may see them, with all erased content removed. */
+/** Returns these batches of events as readers may see them, with all erased content removed. */
 export function withoutErased(runs: readonly EventRun[], erasures: readonly Erasure[]): readonly EventRun[] {
   return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => scrub(one, run))), runs);
 }

@@ -38,8 +38,8 @@ export function needsNoAllowance(state: ChatState, { key, role }: Person): boole
 }
 
 /**
- * Whether adding this invitee to a private room would expose it to their inviter. Until the invitation link is used,
- * the member who made it could use it themselves.
+ * Whether adding this invitee to a private room would let their inviter read the room. Until the invitation link has been
+ * used, the member who created the link could use it to take over the invitee's account.
  */
 export function leaksToInviter(state: ChatState, { until, inviter }: Person, room: string): boolean {
   return until > 0 && state.people.get(inviter)?.role === 'member' && !mayRead(state, asPerson(inviter), room);

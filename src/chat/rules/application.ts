@@ -154,7 +154,7 @@ export class Application implements Applied {
     this.audiences.push([]);
   }
 
-  /** Adds an event about a person who sent no command for it, such as a kick. @param by the numeric ID of whoever acted */
+  /** Adds an event about a person that somebody else has caused, such as a kick. `by` is the numeric ID of whoever acted. */
   addAbout(room: Room, { key, nick, number }: Person, happening: Happening, by = number): void {
     // The text is a reason, such as why somebody was removed. It is left out in rooms with guests, who may be
     // customers.
@@ -172,7 +172,11 @@ export class Application implements Applied {
     this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
   }
 
-  /** Adds a person to a room. @param author the person's own join command, if any @param by the nick of whoever added them */
+  /**
+   * Adds a person to a room.
+   * @param author the session and sequence number of the person's own `join` command, if they sent one
+   * @param by the nick of whoever added the person
+   */
   enter(person: EditablePerson, room: EditableRoom, author?: Author, by?: string): undefined {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
@@ -200,7 +204,7 @@ export class Application implements Applied {
     this.state.trigger('roomLeft', person, room.key);
   }
 
-  /** Removes a person from all their rooms. @param text the reason that others see */
+  /** Removes a person from all their rooms. `text` is the reason, which the other members see. */
   removeEverywhere(person: EditablePerson, text: string): void {
     this.addEverywhere(person, { kind: 'quit', text });
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
@@ -257,7 +261,7 @@ export class Application implements Applied {
     for (const { id, device } of state.sessionsOf(owner)) if (device === key) this.end(state.edit(id), refusal);
   }
 
-  /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */
+  /** Ends a session. Its person stays in their rooms. `refusal` is the reason that is sent to the session's client. */
   end(session: EditableSession, refusal: Refusal = refuse('session-gone')): void {
     this.goOffline(session);
     this.state.removeSession(session.id);

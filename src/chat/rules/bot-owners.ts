@@ -42,8 +42,9 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
 }
 
 /**
- * Called when a bot gets a new token. Drops the bot's past memberships in rooms that its owner cannot read. A bot stays in its
- * rooms while its token is revoked, so the owner could otherwise use the new token to learn the rooms' names from that period.
+ * Called when a bot gets a new token. Deletes the records of the bot's past memberships in rooms that its owner cannot
+ * read. A bot stays in its rooms while its token is revoked. Without this, the owner could use the new token to replay
+ * that period and learn the names of those rooms.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
   if (!state.isAdmin(bot.inviter))

@@ -68,10 +68,10 @@ export function totalOf(accounts: readonly PersonKey[], usedBy: UsedBy): number 
   return accounts.reduce((sum, account) => sum + usedBy(account), 0);
 }
 
-/** How much of a table all accounts that share a quota with this one use together. */
+/** Returns how much of a table's quota is used by this account and by all accounts that share its budget. */
 export function usedByBudget(state: ChatState, declaration: TableDeclaration, key: PersonKey): number {
   const table = state.table(declaration);
-  // A table names its owners either by key or by number.
+  // Some tables identify a row's owner by person key and others by numeric ID, so count both.
   const usedBy = (account: PersonKey) => table.usedBy(account) + table.usedBy(state.people.get(account)?.number ?? -1);
   return totalOf(accountsOf(state, key), usedBy);
 }

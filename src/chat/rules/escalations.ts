@@ -19,7 +19,7 @@ const UrgentMessage = record({
   room: text,
   index: count,
   position: count,
-  /** The index of the first message of its thread, which may be its own. */
+  /** The index of the first message of the urgent message's thread, or the urgent message's own index if it is not a reply. */
   root: count,
   author: count,
   /** The budget owner whose hourly limit of urgent messages this one counts towards. */
@@ -53,7 +53,7 @@ export const UrgentMessages = table('urgentMessages', {
     /** Indexes an unacknowledged message by the people whom it has paged. */
     asked: ({ state, called }) => (state === 'acknowledged' ? undefined : called),
   },
-  // Each account can have an hour's limit of waiting messages, and as many finished ones.
+  // Each account can have as many waiting messages as it may send in an hour, plus the same number of finished ones.
   bounds: (limits) => ({ rows: 2 * URGENT_PER_HOUR.member * limits.people, room: maxRoomKeyUnits(limits) }),
   expiresAt: ({ state, keptUntil }) => (state === 'waiting' ? undefined : keptUntil),
   sweepDelayMs: () => DAY_MS,

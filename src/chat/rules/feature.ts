@@ -264,14 +264,14 @@ export interface QueryContext {
 export type DateOf = (time: number, withClock?: boolean) => string;
 
 /**
- * Identifies which subscribers of a query can share one answer. It is `#` and a room's key, a person's numeric ID, the
- * sender's own key, or '' if the answer is the same for everybody.
+ * Subscribers of a query who have the same arguments and the same scope share one computed result. A scope is `#`
+ * followed by a room's key, a person's numeric ID, the sender's own key, or '' if the result is the same for everybody.
  */
 export type Scope = string | number;
 
 /**
- * The scope of a query about the sender's own rooms. An admin's chat-only credential gets no scope, because it must not
- * share the rows that the admin's other credentials see.
+ * Returns the scope under which one person's sessions share the result of a query about their own rooms. An admin's credential that is
+ * restricted to chatting gets no scope, because it must not receive the rows that the admin's other credentials may see.
  */
 export function personalScope({ state, person, actor }: QueryContext): Scope | undefined {
   return state.actsAsAdmin(actor) === state.isAdmin(person) ? person : undefined;
@@ -298,7 +298,10 @@ export interface QueryDescription<What extends string, Args extends Fields, Row 
   readonly isForGateways?: true;
   /** @returns the result rows, or an error message */
   answer(context: QueryContext, args: ValuesOf<Args>): readonly ValuesOf<Row>[] | string;
-  /** Subscribers with the same arguments and scope share one answer, so this must check access as `answer` does (ADR 65). */
+  /**
+   * Returns the key under which subscribers with the same arguments share one computed result. A subscriber may get that
+   * result without a call to `answer`, so this function must make the same access checks (ADR 65).
+   */
   scope?(context: QueryContext, args: ValuesOf<Args>): Scope | undefined;
   /** Formats the result as human-readable lines of text. */
   format(rows: readonly ValuesOf<Row>[], args: ValuesOf<Args>, dateOf: DateOf): readonly string[];

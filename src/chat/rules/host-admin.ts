@@ -31,7 +31,7 @@ export function addHostToken(application: Application, code: string): void {
   application.audit(withoutCommand(HOST_ADMIN_NICK), 'was used for a command on the host of a server');
 }
 
-/** @param monotonicTime now, on the log's monotonic clock */
+/** Returns the host admin's tokens that have expired. `monotonicTime` is the current time on the log's monotonic clock. */
 export function expiredHostTokens(state: ChatState, monotonicTime: number): readonly Credential[] {
   return state.credentialsOf(HOST_ADMIN).filter(({ expiry }) => expiry && expiry.monotonicTime < monotonicTime);
 }

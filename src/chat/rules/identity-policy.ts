@@ -47,8 +47,8 @@ export const PROVIDER_HEALTH = {
   /** When the provider last confirmed anybody. */
   workedAt: count,
   /**
-   * When the provider was last suspected of a fault. A refusal of a token last confirmed before then is not held
-   * against its owner.
+   * When the identity provider was last suspected of a fault. If it refuses a token that it last confirmed before this
+   * time, the refusal does not count as evidence that the person was disabled.
    */
   suspectedAt: count,
 };
@@ -79,8 +79,8 @@ export function judge(
   const { refusedAt, graceUntil } = standing;
   const isProviderSuspect = standing.confirmedAt < suspectedAt;
   if (result === 'left' && isRefused(standing)) {
-    // Renaming a group at the provider looks as if all its members had left, so suspend only if another member was
-    // confirmed after this refusal. The margin skips answers that were in flight during the renaming.
+    // When a group is renamed at the provider, it looks as if all its members had left. So suspend the person only if the provider has
+    // confirmed another member of the group since this refusal. The added half interval skips answers that were in flight during a rename.
     const since = (refusedAt || graceUntil - GRACE_DAYS * DAY_MS) + rules.checkIntervalMs / 2;
     const peers = everybody().filter((one) => (one.groups & standing.groups) !== 0);
     if (peers.some((one) => one.confirmedAt > since)) return { ...standing, isSuspended: true };

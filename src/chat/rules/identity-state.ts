@@ -43,8 +43,8 @@ export type LinkedIdentity = Of<typeof LinkedIdentity>;
 export const UNCHECKED = { token: '', dueAt: 0, batch: '' };
 
 /**
- * The configured identity provider and its health. If the provider has moved, an admin has declared that the new issuer
- * `acceptedIssuer` has the same accounts as the old one, `sameAs`; '' otherwise.
+ * The configured identity provider and its health. If the provider's URL has changed, an admin declares that the new
+ * issuer (`acceptedIssuer`) has the same accounts as the old one (`sameAs`). Otherwise both fields are ''.
  */
 export const IdentityProvider = singleRow(
   'identityProvider',
@@ -117,8 +117,8 @@ export function recoverIdentity(state: ChatState, person: PersonKey): void {
 }
 
 /**
- * If the identity provider refuses this person, lifts that and stops checking them until their next sign-in. An
- * operator with a server's key must always be able to make an admin.
+ * If the identity provider refuses this person, lifts their suspension or grace period, and stops checking them until
+ * their next sign-in. This ensures that an operator with a server's key can always make somebody an admin.
  */
 export function exemptFromChecks(state: ChatState, person: PersonKey): void {
   const { isSuspended, refusedAt, graceUntil } = state.table(Identities).get(person)?.standing ?? {};

@@ -26,7 +26,7 @@ export function findPerson(state: ChatState, who: PersonRef, sender?: Actor): Pe
   return key === HOST_ADMIN ? undefined : state.people.get(key ?? '');
 }
 
-/** Refuses a nick that is invalid or taken. @param key of the person who wants the nick; '' for a new person */
+/** Refuses a nick that is invalid or taken. `key` identifies the person who wants the nick, and is '' for a new person. */
 export function refuseNick(state: ChatState, requested: string, key: PersonKey): Refusal | undefined {
   const nick = nickName(requested, state.limits);
   if (nick === undefined) return badNick(requested, state.limits);

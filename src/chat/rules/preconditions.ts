@@ -66,8 +66,8 @@ export function readableRoom({ state, actor }: Pick<Request, 'state' | 'actor'>,
 }
 
 /**
- * The scope under which subscribers share the answer to a query about a room. Other spellings of the room's name get no
- * scope, because each would be one more shared answer to keep up to date.
+ * Returns the scope under which subscribers of a query about a room share one computed result. Only the room's ID and its
+ * exact name get a scope, because every other spelling of the name would be one more result to keep up to date.
  */
 export function roomScope(request: Pick<Request, 'state' | 'actor'>, args: { readonly room: WhichRoom }) {
   const room = readableRoom(request, args.room);
@@ -113,14 +113,17 @@ export function refuseRoom(state: ChatState, key: string, actor: Actor): Refusal
 
 export const ANONYMOUS_BUDGET: Budget = ['anonymous'];
 
-/** The budget that an account uses, as the arguments of a refusal. */
+/** Describes whose budget an account uses (its own, one shared with its bots, or its owner's), for the text of a quota error. */
 export function budgetOf(state: ChatState, key: PersonKey): Budget {
   if (accountsOf(state, key).length === 1) return ['own'];
   const budgetOwner = budgetOwnerOf(state, key);
   return budgetOwner === key ? ['with-bots'] : ['owner', state.nickOf(budgetOwner)];
 }
 
-/** Refuses a join if an owner's bots are at their shared room limit. @param key the bot's key, or for a new bot its owner's */
+/**
+ * Refuses a bot's join if the bots of its owner have reached their shared limit on rooms.
+ * @param key the bot's key, or the owner's key if the bot does not exist yet
+ */
 export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal | undefined {
   const max = BOTS_FACTOR * state.limits.roomsPerPerson;
   const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
@@ -237,7 +240,10 @@ export function refuseCode(state: ChatState, code: string): Refusal | undefined 
   return CODE_HASH.test(code) && !state.credentialWithHash(code) ? undefined : refuse('unusable-code');
 }
 
-/** The hash to store for a new token. `code` is its public key, or the hash of its secret, which is all that 0.5.0 accepts. */
+/**
+ * Returns the hash to store for a new token. `code` is either the token's public key, or the hash of its secret. Servers
+ * of 0.5.0 accept only the hash of the secret.
+ */
 export function tokenHashOf(state: ChatState, code: string): string {
   return isKeyText(code) && state.isEnabled(VERSION_0_6) ? hashOfKey(code) : code;
 }

@@ -68,10 +68,10 @@ export function isSecurityNoticeOn(state: ChatState, actor: Actor, { room, index
 }
 
 /**
- * Marks the security notices up to `marker` as read on the sender's credential. They are dismissed on all credentials
- * only if both the reader and the credential that caused the notice are devices, because one stolen device may also
- * hold any token, password, passkey or code.
- * @param isRead false if the message has only been delivered
+ * Marks the security notices up to `marker` as read on the sender's credential. A notice is dismissed on all of the
+ * person's credentials only if it is read on a device, and was also caused by a device. Tokens, passwords, passkeys and
+ * codes are not trusted in either role, because a thief could have found any of them on one stolen device.
+ * @param isRead false if the notice was only delivered to an IRC client, and perhaps not read
  */
 export function acknowledgeSecurityNotices(
   { state, actor, application }: Request,

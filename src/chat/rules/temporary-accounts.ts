@@ -17,10 +17,10 @@ import { EmailAddresses } from './identity-state';
 export const MAX_ORPHANED = 256;
 /** The maximum number of expired accounts that one round deletes. Thousands would block the servers long enough to cause an election. */
 const MAX_FORGOTTEN = 200;
-/** Each departure copies the member lists of its rooms. This bounds the copied entries in one round. */
+/** Deleting an account copies the member list of each of its rooms. This constant limits the entries copied in one round. */
 const MAX_COPIED_MEMBERS = 500_000;
 
-/** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
+/** Whether the person's temporary account or one-time code has expired by `monotonicTime`, a time on the log's monotonic clock. */
 function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
   if (hasLostGateway(state, person)) return true;
@@ -77,7 +77,7 @@ export function cancelRescueLinks(application: Application): void {
   }
 }
 
-/** Deletes a temporary account. @param text the reason shown to other people @param refusal the reason sent to the person's clients */
+/** Deletes a temporary account. `text` is the reason shown to other people, and `refusal` the reason sent to the person's clients. */
 export function forget(application: Application, person: EditablePerson, text: string, refusal?: Refusal): void {
   const { state } = application;
   const { key } = person;

@@ -17,7 +17,7 @@ export function stemOf(written: string, limits: ChatLimits, validName = nickName
   return validName(written, limits) ?? [madeOf(NAME_CHARACTERS), madeOf(/[\w.-]/)].find(isUsable) ?? 'unnamed';
 }
 
-/** `stem` for the number 1, and otherwise `stem-2` and so on, shortened to fit. */
+/** Appends a number to a name, as in `maria-2`, and shortens the name to fit. For the number 1, nothing is appended. */
 export function withSuffix(stem: string, number: number, limits: ChatLimits): string {
   const suffix = number === 1 ? '' : `-${number}`;
   // A nick must not mix digits of different scripts, so replace non-ASCII digits before appending the suffix.

@@ -80,7 +80,7 @@ export function areTogether(state: ChatState, viewer: PersonKey, person: PersonK
   const own = state.people.get(viewer)?.rooms;
   const theirs = state.people.get(person)?.rooms;
   if (!own || !theirs) return false;
-  // Lists call this for everybody, so each check walks the shorter of two collections.
+  // This runs for each person in a list, so for speed it iterates over the smaller of the two people's sets.
   for (const room of (own.size < theirs.size ? own : theirs).keys()) if (own.has(room) && theirs.has(room)) return true;
   return viewer === person || state.partnersOf(viewer).has(person);
 }
@@ -162,7 +162,7 @@ export function mayReplay(state: ChatState, actor: Actor, event: ChatEvent | Eve
   const { kind, room, position, author } = event;
   if (mayRead(state, actor, room) || kind === 'renamed' || kind === 'room-deleted') return true;
   const reader = state.people.get(actor.person);
-  // The author of a kick is the moderator, so the reader's own kick is recognized by its position.
+  // The `author` of a kick event is the moderator, so recognize the reader's own kick by the position at which their membership ended.
   if (kind === 'kick') return reader?.past.some(({ to }) => to === position) === true;
   return author === reader?.number && ['join', 'nick', 'leave', 'quit'].includes(kind);
 }

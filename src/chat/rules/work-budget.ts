@@ -61,7 +61,7 @@ export class WorkBudget {
     this.total += OUTCOME_BYTES * count;
   }
 
-  /** Charges a person for the extra events of a command that caused several. @param first where its events start in `runs` */
+  /** Charges a person for the extra events of a command that caused several. `first` is the index of its first event in `runs`. */
   charge(person: PersonKey, runs: readonly EventRun[], first: number): void {
     if (runs.length <= first + 1) return;
     const bytes = runs.slice(first + 1).reduce((sum, run) => sum + workOf(run), 0);

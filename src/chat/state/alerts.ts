@@ -16,8 +16,8 @@ import { messageKey, table } from './table';
 export const MAX_ALERTS = { ofOne: 8192, ofAll: 200_000 } as const;
 export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
 /**
- * Summary cards, which only count alerts, may exceed the limits on cards by this factor, so that no alert goes
- * uncounted.
+ * The limits on the number of cards are higher by this factor for summary cards. A summary card counts the alerts that
+ * get no card of their own, so there must still be space for it when the ordinary limit is reached.
  */
 export const SUMMARY_FACTOR = 1.25;
 /** For how long a resolved alert is remembered, so that a late event does not reopen it. */
@@ -62,7 +62,7 @@ export const Alerts = table('monitorAlerts', {
   key: ({ author, room, key }) => alertKey(author, room, key),
   indexes: {
     author: ({ author }) => author,
-    /** The alerts that fire, by `messageKey`. */
+    /** Indexes the firing alerts by the `messageKey` of their card. */
     firing: (row) => (row.state === 'firing' ? messageKey(row) : undefined),
     /** The alerts that have ended, by author. */
     ended: ({ state, author }) => (state === 'firing' ? undefined : author),

@@ -29,8 +29,8 @@ export const MAX_PUBLIC_KEY_UNITS = 740;
  */
 export const LASTING_KINDS = ['device', 'token', 'password', 'passkey', 'recovery code', 'single sign-on'] as const;
 /**
- * The kinds of credential that expire, and whose rows are then deleted. A device that is added by a link therefore
- * records the link's parent as its own.
+ * The kinds of credential that expire, and whose rows are then deleted. A device that joins through a link cannot refer
+ * to that deleted row, so it records the credential that created the link as its parent.
  */
 const LINK_KINDS = ['device code', 'invitation', 'join link'] as const;
 export const CredentialKind = oneOf([...LASTING_KINDS, ...LINK_KINDS]);
@@ -64,8 +64,8 @@ const Credential = record({
   since: count,
   lastUse: count,
   /**
-   * The expiry time on both clocks, because the monotonic clock stops during an outage. Either makes the credential
-   * unusable, but only the monotonic one deletes the row, since the wall clock may be wrong.
+   * When the credential expires, on both the wall clock and the monotonic clock, because the monotonic clock stops during an outage. The
+   * credential is unusable once either time has passed. Its row is deleted only by the monotonic time, since the wall clock may be wrong.
    */
   expiry: optional(record({ time: count, monotonicTime: count })),
   usesLeft: optional(count),

@@ -78,7 +78,7 @@ export const StoredErasure = record({
   files: listOf(DeletedFile, ANY_NUMBER),
   hasCopies: flag,
 });
-/** Snapshots store `replaced` in a list of its own, because it can be too large for their head. */
+/** An erasure as it is stored. A snapshot keeps `replaced` in a separate list, because it can be too large for the snapshot's header. */
 export type StoredErasure = Of<typeof StoredErasure> & { readonly replaced?: readonly ReplacedText[] };
 
 /** When deleted data was last erased from disk. */
@@ -161,8 +161,9 @@ export class Erasure {
   hasCopies = false;
 
   /**
-   * @param state the replicated tables, for the erasure that is still collecting deletions; other erasures get private
-   * tables
+   * Creates an empty erasure, or restores a stored one.
+   * @param state provides the tables. Pass the replicated state for the erasure that is still collecting deletions. By
+   * default, the erasure gets private tables
    */
   constructor(stored?: StoredErasure, state: Tables = { table: (declaration) => new Table(declaration) }) {
     this.tables = {

@@ -64,7 +64,7 @@ export abstract class LogState {
     return this.lastNumber;
   }
 
-  /** Returns and resets the deletions collected since the last erasure; undefined if there are none. @param round the next round */
+  /** Returns and resets the deletions collected since the last erasure; undefined if there are none. `round` is the next round's number. */
   takeErasure(round: number): Erasure | undefined {
     const { unerased, position, monotonicTime } = this;
     if (unerased.isEmpty) return undefined;

@@ -139,8 +139,8 @@ export abstract class PeopleState extends LogState {
   }
 
   /**
-   * Deletes all but the newest `kept` revoked tokens. Use it only for accounts such as bots, to which no link or
-   * sign-in could add a forgotten key again.
+   * Deletes all of an account's revoked tokens except the newest `kept`. A key whose row is deleted is no longer known to
+   * be revoked, so use this only for accounts such as bots, to which no link or sign-in could add that key again.
    */
   trimRevoked({ key }: Person, kept: number): void {
     this.credentials.deleteAll(this.revokedOf(key).slice(0, -kept));
@@ -355,8 +355,8 @@ export abstract class PeopleState extends LogState {
   /** Whether a session has been offline for so long that it ends. */
   isExpired({ online, person, device, lastActive }: Session, monotonicTime: number): boolean {
     const { offlineAfterMs, sessionTtlMs } = this.limits;
-    // Anonymous users are deleted when their gateway's session ends, so that session must last as long as they may be
-    // offline.
+    // Anonymous users are deleted when their gateway's session ends. So a gateway's session must survive a disconnect for
+    // as long as an anonymous user is allowed to be offline.
     const visitorMs = device === this.access.gatewayKey ? ANONYMOUS_MS : offlineAfterMs;
     return !online && lastActive < monotonicTime - (this.people.has(person) ? sessionTtlMs : visitorMs);
   }

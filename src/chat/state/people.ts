@@ -99,7 +99,7 @@ const PersonFields = record({
 export type Person = Of<typeof PersonFields>;
 export const Person = rebuilt(PersonFields, copyPerson);
 
-/** A person that may be changed. `ChatState.editPerson` returns it. */
+/** A mutable `Person` record, as returned by `ChatState.editPerson`. */
 export type EditablePerson = Editable<Person, 'key' | 'number' | 'nick' | 'role' | 'state' | 'inviter'>;
 
 export const People = table('people', {

@@ -82,7 +82,7 @@ export interface Room extends Of<typeof RoomFields> {
 
 const NO_MEMBERS: readonly PersonKey[] = [];
 
-/** A room that may be changed. `ChatState.editRoom` returns it. */
+/** A mutable `Room` record, as returned by `ChatState.editRoom`. */
 export type EditableRoom = Editable<Room, 'id' | 'key' | 'name' | 'formerNames' | 'options' | 'isDeleted' | 'founder'>;
 
 /** Rooms and conversations. Their `members` are not stored, but rebuilt from the people's room lists. */
@@ -226,8 +226,9 @@ export function listenersOf({ key, members }: Room): readonly PersonKey[] {
 }
 
 /**
- * A room's former names, with its present one added. The first name stands in for those that are dropped, because an old event
- * must never appear under a later name, which its reader may not be allowed to know.
+ * Returns a room's former names with its current name appended, for a rename. If the list gets too long, the oldest names
+ * after the first are dropped, and events from their periods appear under the room's first name. An old event must never
+ * appear under a later name, which its reader may not be allowed to know.
  */
 export function withNameEnded({ name, formerNames }: Room, until: number, isHeld: boolean): Room['formerNames'] {
   const all = [...formerNames, { name, until, isHeld }];

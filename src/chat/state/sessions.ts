@@ -36,7 +36,7 @@ const SessionFields = record({
 export type Session = Of<typeof SessionFields>;
 export const Session = rebuilt(SessionFields, copySession);
 
-/** A session that may be changed. `ChatState.edit` returns it. */
+/** A mutable `Session` record, as returned by `ChatState.edit`. */
 export interface EditableSession extends Editable<Session, 'id' | 'person'> {
   outcomes: OutcomeList;
 }

@@ -137,8 +137,8 @@ export class ChatState extends PeopleState {
   }
 
   /**
-   * Everybody in the person's conversations, each with their `placeholderOf`. The result is cached, because one request
-   * may need it many times.
+   * Maps everybody in the person's direct conversations to the name that is shown if their account is deleted
+   * (`placeholderOf`). The result is cached, because one request may need it many times.
    */
   partnersOf(person: PersonKey): ReadonlyMap<PersonKey, string> {
     const partners =
@@ -236,7 +236,7 @@ export class ChatState extends PeopleState {
       : this.nameOf(key, position);
   }
 
-  /** The name of the room with this key. @param position of an event, to get the name that the room had at that time */
+  /** The name of the room with this key. If an event's `position` is given, returns the name that the room had at that event. */
   nameOf(key: string, position = Number.POSITIVE_INFINITY): string {
     const room = this.roomsByKey.get(key);
     if (!room) return key;

@@ -227,7 +227,7 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     return this.usedByOwner.get(owner) ?? 0;
   }
 
-  /** Returns the rows whose `expiresAt` has passed. @param monotonicTime now, on the log's monotonic clock */
+  /** Returns the rows whose `expiresAt` is before `monotonicTime`, the current time on the log's monotonic clock. */
   expired(monotonicTime: number): Row[] {
     const { expiresAt } = this.declaration;
     return expiresAt ? this.rows().filter((row) => (expiresAt(row) ?? monotonicTime) < monotonicTime) : [];
@@ -253,7 +253,7 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
     this.reindex(key, before, row);
   }
 
-  /** Changes some fields of a row, or of the declared defaults. @param change includes the fields of the key */
+  /** Changes some fields of a row. A missing row is created from the declared defaults. `change` must include the key's fields. */
   merge(change: Partial<Row>): undefined {
     this.put({ ...this.of(this.declaration.key(change as Row)), ...change });
   }

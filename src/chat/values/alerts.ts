@@ -98,10 +98,7 @@ export const AlertStatus: Schema<AlertStatus> = nested(STATUS_FIELDS);
 export const CARD_DETAILS = { cards: optional(Cards), alert: optional(AlertStatus) };
 export type CardDetails = ValuesOf<typeof CARD_DETAILS>;
 
-/**
- * Replaces the text of a reply that announced an alert's change when the alert's card is deleted, because the reply
- * quoted the card.
- */
+/** When an alert's card is deleted, this text replaces the replies that announced the alert's changes, because they quote the card. */
 export const DELETED_CHANGE = '(a change of a deleted alert)';
 
 /**

@@ -77,7 +77,7 @@ export function safeName(wanted: string): string {
   return WINDOWS_DEVICE.test(name) ? `_${name}` : name;
 }
 
-/** @param webUrl the URL of the web app; a fragment is ignored */
+/** Returns the download URL of a file. `webUrl` is the URL of the web app, whose fragment is ignored. */
 export function urlOfFile(webUrl: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
   // Also escape `!'()*`, which link detectors would treat as punctuation after the URL.
   const escaped = encodeURIComponent(name).replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);

@@ -2,8 +2,8 @@
 import { checked, count, countFrom, listOf, type Of, optional, record, textLike } from '../../lib/schema';
 
 /**
- * The protocol version of Synod 0.5. The rules from before it only replay the old rounds that a data folder or backup of 0.5.0 can
- * still have. The switch to 0.6 removes those rounds, so the release after it can delete these rules.
+ * The protocol version of Synod 0.5. The rules of earlier versions are kept only to replay old rounds, which a data folder or backup of
+ * 0.5.0 can still contain. Enabling 0.6 deletes those rounds, so the release after 0.6 can remove these rules from the code.
  */
 export const VERSION_0_5 = 20;
 /** The protocol version of Synod 0.6. A rule that is new in it applies only once the log has enabled it (ADR 26). */

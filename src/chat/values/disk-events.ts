@@ -31,8 +31,8 @@ export function formatDiskEvent(diskEvent: DiskEvent): string {
 const LAST_COPY = 'last copy ';
 
 /**
- * Creates a disk event about files that were moved aside to `folder` and may be the only copy of some data. Erasures
- * normally delete such files, but spare them until an admin has acknowledged the event (ADR 37).
+ * Creates a disk event about files that were moved aside to `folder`, and may be the only remaining copy of some data. When deleted
+ * messages are erased from disk, such files are normally deleted too. These are kept until an admin has acknowledged the event (ADR 37).
  */
 export function lastCopyDiskEvent(id: string, kind: DiskEvent['kind'], text: string, folder: string): DiskEvent {
   const kept = `The last copy may be in ${folder}, which may also have deleted messages`;
@@ -49,7 +49,7 @@ export function adviceOn(kind: DiskEvent['kind']): string {
     : 'see docs/how-to/recover.md, and then acknowledge it, with synod acknowledge or /cluster acknowledge';
 }
 
-/** Formats a time span in UTC, because all readers get the same text. @param sinceMs 0 if the beginning is unknown */
+/** Formats a time span in UTC, because all readers get the same text. `sinceMs` is 0 if the beginning is unknown. */
 export function formatSpan(sinceMs: number, untilMs: number): string {
   const moment = (ms: number) => toDate(ms).toISOString().slice(0, 19).replace('T', ' ');
   return sinceMs === 0 ? `before ${moment(untilMs)} UTC` : `between ${moment(sinceMs)} and ${moment(untilMs)} UTC`;

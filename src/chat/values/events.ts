@@ -100,7 +100,7 @@ export type CheckedMessage = Of<typeof CheckedMessage>;
 
 // ---- Runs of events ------------------------------------------------------------------------------------------------
 
-/** The position of the last event of a run. */
+/** Returns the log position of the last event in a batch of events (`EventRun`). */
 export function lastPositionOf({ position, texts }: Pick<EventRun, 'position' | 'texts'>): number {
   return position + texts.count - 1;
 }
@@ -121,7 +121,7 @@ export function eventsOf(runs: readonly EventRun[]): readonly ChatEvent[] {
   return events;
 }
 
-/** Returns the events of a run from offset `from` up to, but not including, offset `to`. */
+/** Returns the part of a batch of events (`EventRun`) from offset `from` up to, but not including, offset `to`. */
 export function sliceRun<Run extends EventRun>(run: Run, from: number, to: number): Run {
   if (from === 0 && to === run.texts.count) return run;
   const { position, index, seq, texts } = run;

@@ -23,10 +23,7 @@ export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
 export const MAX_SEALED_TOKEN_UNITS = 8192;
 /** The maximum length of the text that names the requirement which a refused single sign-on login did not meet. */
 export const MAX_LACK_UNITS = 200;
-/**
- * How many accounts a gateway rechecks with the identity provider at once, and for how long other gateways leave them
- * to it.
- */
+/** How many accounts a gateway checks with the identity provider in one batch, and for how long that batch is reserved for the gateway. */
 export const CHECK_BATCH = 16;
 export const CHECK_LEASE_MS = 2 * 60_000;
 /** How many of the best matches a search for people or rooms returns. */
@@ -52,8 +49,8 @@ export const MAX_EDIT_BYTES = 32 * 1024 * 1024;
 /** The fixed overhead, in bytes, that each waiting edit counts towards those limits in addition to its text. */
 export const EDIT_BYTES = 2048;
 /**
- * In how many ranges of the history one person and their bots may edit messages between two erasures. This bounds the
- * number of segment files that an erasure must rewrite.
+ * The history is divided into ranges of `STRETCH_EVENTS` events. Between two erasures, one person and their bots may edit
+ * messages in at most this many ranges. This bounds the number of segment files that an erasure must rewrite.
  */
 export const MAX_EDITED_STRETCHES = 8;
 /** The number of events in each of the ranges that `MAX_EDITED_STRETCHES` counts. */
@@ -75,8 +72,8 @@ export const MAX_USER_GROUPS = 256;
 export const MAX_IN_USER_GROUP = 512;
 export const MAX_USER_GROUP_MANAGERS = 16;
 /**
- * The default delay before a group's fallback is paged too. The maximum leaves it time to answer, as paging stops after
- * an hour.
+ * The default delay before an unacknowledged urgent message also pages a group's fallback group. The maximum delay leaves
+ * the fallback group time to answer, because paging stops after an hour.
  */
 export const DEFAULT_FALLBACK_MINUTES = 15;
 export const MAX_FALLBACK_MINUTES = 55;
@@ -153,8 +150,8 @@ export const CHAT_BOUNDS = {
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
   /**
-   * How many people a member may invite. It does not apply if an admin has set their number, or if another member
-   * invited them (allowances.ts).
+   * How many people a member may invite. It does not apply to a member for whom an admin has set an individual limit, nor
+   * to a member who was invited by another member (allowances.ts).
    */
   invitationsPerMember: [0, MAX_INVITATIONS],
   /** How many bots and webhooks a member may have. */
@@ -221,7 +218,10 @@ export function differingLimits(one: ChatLimits, other: ChatLimits): readonly (k
   return (Object.keys(CHAT_BOUNDS) as (keyof ChatLimits)[]).filter((name) => one[name] !== other[name]);
 }
 
-/** How many rooms the query `revisions` takes. It is more than the search results that a client keeps. */
+/**
+ * The maximum number of rooms in one `revisions` query. A client sends that query to notice edits and deletions in rooms
+ * that it shows without having joined them, such as the rooms of its search results.
+ */
 export const MAX_QUERIED_ROOMS = 1024;
 
 /** How many members of a room a client loads automatically. */

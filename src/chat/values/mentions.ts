@@ -33,10 +33,11 @@ const URL_TAIL =
 /** A letter of a script in which no space follows a name. */
 export const UNSPACED =
   /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
-/** Hebrew and Arabic write "and" and "to" directly before a name. */
+/** Matches an `@` directly after a Hebrew or Arabic letter. Those languages attach "and" and "to" to a name without a space. */
 const AFTER_PREFIX = /(?<=[\p{sc=Hebr}\p{sc=Arab}]-?)@/u;
 /**
- * Matches a letter, digit or mark of a script that separates words by spaces. It excludes the two marks that end emoji.
+ * Matches a letter, digit or combining mark of a script that separates words by spaces. It excludes U+FE0F and U+20E3,
+ * the combining marks that end some emoji.
  */
 const LETTER = String.raw`(?!${UNSPACED.source}|\ufe0f|\u20e3)[\p{L}\p{N}\p{M}]`;
 /** These sticky patterns match where a word, an address or a path continues, so that no name can end or begin there. */

@@ -31,8 +31,8 @@ const DOT_OF_I_AND_J = /\u0307(?<=[lj]\p{M}+)/gu;
  */
 const MAX_COMPARED_UNITS = 1024;
 /**
- * Matches a run of combining marks so long that normalizing it would be slow. The two half-width signs normalize to
- * marks.
+ * Matches a sequence of combining marks that is so long that normalizing it would be slow. It includes the half-width
+ * katakana signs U+FF9E and U+FF9F, because they normalize to combining marks.
  */
 const MANY_MARKS = /[\p{Mn}\uff9e\uff9f]{30}/u;
 
@@ -65,7 +65,7 @@ export function isGroup(room: string): boolean {
   return isConversation(room) && room.includes(',');
 }
 
-/** The canonical name of a conversation with these nicks, given in any order. @param own the viewer's nick, which is left out */
+/** The canonical name of a conversation with these nicks, given in any order. The viewer's nick, `own`, is left out. */
 export function conversationName(nicks: readonly string[], own = ''): string {
   const named = new Map(nicks.map((nick) => [fold(nick), nick]));
   if (named.size > 1) named.delete(fold(own));
@@ -234,7 +234,10 @@ function madeOf(...lists: readonly string[]): RegExp {
 /** Matches texts in which every character is allowed in names. */
 export const NAME_CHARACTERS = madeOf(COMMON, ...Object.values(SCRIPTS));
 
-/** Matches texts that every version of Node normalizes and folds alike: characters of names, their parts, ASCII. */
+/**
+ * Matches texts that every version of Node normalizes and case-folds identically: those that consist of ASCII, the
+ * characters that are allowed in names, and the parts into which those characters decompose.
+ */
 export const STABLE = madeOf('0-7f', READ, COMMON, ...Object.values(SCRIPTS));
 
 const SCRIPT_SETS = /* @__PURE__ */ [...COMBINED_SCRIPTS, ...Object.keys(SCRIPTS).map((code) => [code])].map((codes) =>

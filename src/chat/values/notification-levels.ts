@@ -9,7 +9,7 @@ export type Level = Of<typeof Level>;
 /** In how many rooms and conversations a person may override the default notification level. */
 export const MAX_LEVELS = 512;
 
-/** The default notification level. @param room the room's key or name */
+/** Returns the default notification level of a room or conversation, which is given by its key or name. */
 export function usualLevel(room: string): Level {
   return isConversation(room) ? 'all' : 'mentions';
 }

@@ -64,7 +64,7 @@ export type Resolution = Of<typeof Resolution>;
 
 /** The people whom a message notifies, by reason. `everyone` lists those reached by `@here`; `@channel` needs no list. */
 type Notified = { readonly [Why in Reason]?: readonly number[] } & {
-  /** For an edit: the people whom the earlier text did not notify, and 0 if `@channel` is new. */
+  /** For an edit: the people whom the earlier text did not notify. The list includes 0 if the edit has added `@channel`. */
   readonly added?: readonly number[];
 };
 

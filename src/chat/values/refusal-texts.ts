@@ -551,7 +551,8 @@ export const REFUSAL_TEXTS = {
 };
 
 /**
- * Joins the names in a refusal. If it kept the maximum number, the last becomes `…`, because there may have been more.
+ * Joins a list of names for an error message. A refusal stores only the first few names, so if the list has that maximum
+ * length, its last name is replaced by `…`.
  */
 function listed(names: Names): string {
   return names.map((name, at) => (at < MAX_NAMES - 1 ? name : '…')).join(', ');

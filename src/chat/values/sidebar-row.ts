@@ -21,7 +21,7 @@ const UnreadSet = record({
    * that lies before the read marker.
    */
   mentions: listOf(count),
-  /** How many replies are unread in followed threads, and how many of them address the person. Only servers change these. */
+  /** The number of unread replies in followed threads, and how many of them mention or answer the person. Clients never recompute these. */
   replies: count,
   replyMentions: count,
 });

@@ -27,7 +27,7 @@ export const URGENCY_DETAILS = {
    */
   fallbacks: optional(listOf(text)),
   emptyGroups: optional(listOf(text)),
-  /** The number of the person who acknowledged it. The event's `nick` is theirs. */
+  /** The numeric ID of the person who acknowledged the message. The event's `nick` is that person's nick. */
   byPerson: optional(count),
 };
 export type UrgencyDetails = ValuesOf<typeof URGENCY_DETAILS>;

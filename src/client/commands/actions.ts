@@ -56,7 +56,10 @@ export type WindowCommand =
 
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
-/** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
+/**
+ * Creates the action that posts to a room, or to a conversation such as `@nick` or `@bob,carol`.
+ * @param target the index of the message to reply to, or 0 for the selected or last message
+ */
 export function say(room: string, text: string, kind: PostKind, target?: number, alsoInRoom = false): Action {
   const content = { text, kind, ...(target !== undefined && { target, ...(alsoInRoom && { inRoom: true }) }) };
   return inRoom(room, (name) => post({ type: 'say', room: name, ...content }));
@@ -95,7 +98,7 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
   return room === '' ? problem(JOIN_FIRST) : action(bareRoom(room));
 }
 
-/** Builds an action that needs a room rather than a direct conversation. @param what the feature's name, for the error */
+/** Builds an action that needs a room rather than a direct conversation. `what` names the feature in the error message. */
 export function roomOnly(what: string, room: string, action: (room: string) => Action): Action {
   return isConversation(room) ? problem(`a direct message has no ${what}`) : inRoom(room, action);
 }
@@ -105,7 +108,7 @@ export function bareNick(nick: string): string {
   return nick.replace(/^@/, '');
 }
 
-/** Parses the optional `off` that reverses a command. @param typed the word after the command's other arguments */
+/** Parses the optional word `off`, which reverses a command. `typed` is the word after the command's other arguments. */
 export function onOrOff(name: string, typed: string, action: (on: boolean) => Action): Action {
   return typed === '' || typed === 'off'
     ? action(typed === '')

@@ -36,8 +36,8 @@ export interface MessageAction {
   /** Returns the text with which to prefill the draft. If undefined, the command runs at once, or starts an edit. */
   readonly start?: (message: MessageEvent) => string;
   /**
-   * With `own`, the action defaults to the user's last message if none is selected. With `alert`, it needs a firing
-   * alert.
+   * Restricts the messages that the action applies to. With `own`, it defaults to the user's last message if none is
+   * selected. With `alert`, the message must be a firing alert.
    */
   readonly of?: 'own' | 'alert';
 }
@@ -45,7 +45,7 @@ export interface MessageAction {
 export interface JsonForm {
   readonly type: string;
   readonly fields: Fields;
-  /** @param fields the validated fields @param room the room that the fields name, or else the current one */
+  /** Builds the action from the request's validated `fields`. `room` is the room that they name, or else the current room. */
   action(fields: Readonly<Record<string, unknown>>, room: string): Action;
 }
 

@@ -31,7 +31,7 @@ const MANY_WORDS = /^(TEXT|USERNAMES|WHY|VALUE|PLACE|PATH)$/;
 /** Matches a word after a leading slash that suggests a path, a regex or a code comment. Such input is posted as text. */
 const NO_COMMAND = /[^a-z?-]|^(bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)$/i;
 
-/** Parses one line of typed input. @param room the current room or conversation; '' for none */
+/** Parses one line of typed input. `room` is the current room or conversation, or '' if there is none. */
 export function parseInput(line: string, room: string, mode: Mode): Action {
   if (/^\/\/[^\s/]/.test(line)) return say(room, line.slice(1), 'message');
   const [name, typed] = split(line.slice(1));
@@ -170,7 +170,7 @@ function refuse(message: string, id = ''): JsonRequest {
 /** A row of help: a command or a key, and its description. */
 export type HelpRow = readonly [what: string, does: string];
 
-/** The text of `/help`. @param about a command's name, `admins` for the admin commands, or '' for all other commands */
+/** Returns the text of `/help`. `about` is a command's name, `admins` for the admin commands, or '' for all other commands. */
 export function helpLines(about: string, mode: Mode): readonly string[] {
   const entry = findCommand(about);
   if (entry) return [withUsage(entry), `  ${whyUnavailable(entry, mode) ?? helpOf(entry)}`];
@@ -179,7 +179,7 @@ export function helpLines(about: string, mode: Mode): readonly string[] {
   return [...rows.map(([command, help]) => `${command.padEnd(width)}  ${help}`), last];
 }
 
-/** The command list of `/help` and its footer. @param admins true for the admin commands, false for all others */
+/** Returns the command list of `/help` and its footer: the admin commands if `admins` is true, and otherwise all other commands. */
 export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
   const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !whyUnavailable(each, mode));
   return {

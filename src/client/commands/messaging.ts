@@ -238,13 +238,13 @@ export const UNSENT_MESSAGES: readonly CommandEntry[] = [
   },
 ];
 
-/** Parses the arguments `[#INDEX] TEXT`. @param action receives the index 0 if none was given */
+/** Parses the arguments `[#INDEX] TEXT`, and passes them to `action`. The index is 0 if the user gave none. */
 function withMessage(name: string, typed: string, action: (index: number, text: string) => Action): Action {
   const [, index = '0', text = typed] = /^#([1-9]\d{0,14})(?:\s|$)(.*)$/s.exec(typed) ?? [];
   return text.trim() === '' ? needs(name, 'a TEXT') : action(Number(index), text);
 }
 
-/** The name, usage and action of a command whose only argument is `[#INDEX]`. @param make receives 0 if no index was given */
+/** Returns the name, usage and action of a command whose only argument is `[#INDEX]`. `make` receives 0 if the user gave no index. */
 export function takingIndex(name: string, make: (room: string, index: number) => Action): Omit<CommandEntry, 'help'> {
   const action = (typed: string, _: string, room: string) =>
     MESSAGE_NUMBER.test(typed)
@@ -268,7 +268,7 @@ function react(words: string, room: string): Action {
   return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
 }
 
-/** @param typed an age such as `30d`, or `forever` */
+/** Creates the action that sets a room's retention limit. `typed` is an age such as `30d`, or `forever`. */
 function setRetention(room: string, typed: string): Action {
   const match = /^(all +)?(?:forever|([1-9]\d{0,7}) *([mhd]))$/.exec(typed.trim().toLowerCase());
   if (!match) return needs('retain', 'an age, such as 30d, 12h or 90m, or forever');

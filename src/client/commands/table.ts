@@ -97,7 +97,7 @@ export function expandAlias(name: string): string {
   return (Object.hasOwn(ALIASES, name) && ALIASES[name]) || name;
 }
 
-/** @param name the command's name or one of its aliases */
+/** Finds a slash command by its name or by one of its aliases. */
 export function findCommand(name: string): CommandEntry | undefined {
   return COMMANDS.find((command) => command.name === canonicalName(name));
 }

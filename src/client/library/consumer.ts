@@ -31,7 +31,7 @@ export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
   post(command: Command): Promise<AckEvent | ErrorEvent>;
   /** Starts filling the queue with the events after a position. @returns a function that stops reading */
   read(after: number, queue: EventQueue): () => void;
-  /** Resolves when the server that gets the program's queries and commands has applied the log up to a position. */
+  /** Resolves when the server that handles the program's queries and commands has applied the log up to `position`. */
   untilApplied(position: number): Promise<void>;
 }
 
@@ -76,7 +76,7 @@ export class Consumer {
     }
   }
 
-  /** Ends the loop. The answers of a handler that still runs are dropped. @param failure what the loop throws */
+  /** Ends the program's loop over the events, which throws `failure` if that is given. Answers of a running handler are dropped. */
   stop(failure?: SynodError): void {
     if (this.isStopped) return;
     this.isStopped = true;

@@ -42,7 +42,11 @@ export class EventQueue {
     for (const { text } of events) this.bytes += utf8Length(text);
   }
 
-  /** Waits for the next event without removing it. @returns undefined if the queue has ended @throws the failure given to `end` */
+  /**
+   * Waits for the next event without removing it from the queue.
+   * @returns undefined if the queue has ended
+   * @throws the failure that was passed to `end`, if any
+   */
   async peek(): Promise<ChatEvent | undefined> {
     while (this.events.length === 0 && !this.isEnded) await new Promise<void>((resolve) => this.waiting.push(resolve));
     if (this.events.length === 0 && this.failure) throw this.failure;
@@ -69,7 +73,7 @@ export class EventQueue {
     this.onCapacity();
   }
 
-  /** Closes the queue and discards its events. Only the first call has an effect. @param failure thrown to the reading loops */
+  /** Closes the queue and discards its events. Loops that read it throw `failure`, if given. Only the first call has an effect. */
   end(failure?: SynodError): void {
     if (this.isEnded) return;
     this.isEnded = true;

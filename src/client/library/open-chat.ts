@@ -50,8 +50,8 @@ const CLOSE_MS = 10_000;
 /** How long `close` waits for the servers if no post is pending. */
 const IDLE_CLOSE_MS = 1000;
 /**
- * How long a consumer waits for its event to reach the main session too. After that, it posts a placeholder command,
- * whose outcome proves that the main session's server has caught up.
+ * A consumer reads events through a separate session, and then waits this long for the main session to receive the same
+ * event. After that, it posts a no-op command, whose outcome proves that the main session's server has caught up.
  */
 const DELIVERY_MS = 50;
 
@@ -357,7 +357,7 @@ class OpenChat implements Chat {
     this.session.drop();
   }
 
-  /** Ends all loops, consumers and leases. @param failure undefined if the program closed the chat itself */
+  /** Ends all loops, consumers and leases. `failure` is undefined if the program closed the chat itself. */
   private finish(failure: ErrorEvent | undefined): void {
     if (this.state === 'over') return;
     this.state = 'over';

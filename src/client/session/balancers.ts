@@ -33,21 +33,27 @@ const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other endpoints are probed. It grows while the client's own network seems slow. */
 const TIMEOUT_TICKS = 4;
 const MAX_TIMEOUT_TICKS = 64;
-/** A raised timeout returns to its default once the network has not seemed slow for this many times that timeout. */
+/** A timeout that was raised for a slow network returns to its default after this many timeout periods without signs of slowness. */
 const SETTLED_TIMEOUTS = 5;
-/** A large frame extends the timeout by one tick per this many bytes, which a slow mobile network sends in a tick. */
+/** A large frame extends the timeout by one tick for each this many bytes, about what a slow mobile network sends in one tick. */
 const BYTES_PER_TICK = 8 * 1024;
 const PROBE_EVERY_TICKS = 4;
 /**
- * A search for another endpoint tries gateways only after this many ticks. An election, or the handshake with a
- * reachable balancer, takes less time.
+ * When looking for another endpoint, the client tries gateways only after this many ticks. That is long enough for a
+ * leader election to finish, or for the handshake with a reachable balancer.
  */
 const GATEWAYS_AFTER_TICKS = 4;
-/** This many ticks after its timeout, a silent gateway is reported as down and dialled again: its name may lead elsewhere by now. */
+/**
+ * A gateway that is still silent this many ticks after its timeout is reported as down, and the client connects to its
+ * URL again, because the host name may resolve to a different machine by now.
+ */
 const LOST_AFTER_TICKS = 10;
-/** A search also dials the present gateway's URL, at this interval: a load balancer may lead to a better host by now. */
+/**
+ * While looking for another endpoint, the client also reconnects to the current gateway's URL at this interval, because a
+ * load balancer behind that URL may now choose a healthier host.
+ */
 const REDIAL_EVERY_TICKS = 16;
-/** How long the client looks for another endpoint after a stall. */
+/** For how many ticks the client looks for another endpoint after a stall, in which the cluster has confirmed no command for some time. */
 const STALL_TICKS = 8;
 
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
@@ -300,7 +306,7 @@ class Failover implements BalancerConnection {
     this.silentTicks = undefined;
     this.sendingTicks = 0;
     if (this.reportedState !== 'down' || !isGatewayUrl(this.current.endpoint)) return;
-    // The gateway was slow rather than lost.
+    // The gateway has answered after all, so it was only slow. Raise the timeout.
     this.lengthenTimeout(this.timeoutTicks);
     this.reportState('up');
   }
@@ -331,7 +337,8 @@ class Failover implements BalancerConnection {
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
     if (isGatewayUrl(next.endpoint) && !isGatewayUrl(this.current.endpoint) && this.reachesBalancer) return;
     if (this.current.isUp && this.isSilent) {
-      // If the probe was slow too, the client's own network is the likely cause, and a move would only repeat the transfer.
+      // If the other endpoint was slow to answer too, the client's own network is the likely cause. Switching endpoints
+      // would then only send the same data again.
       const probeTicks = this.ticks - next.dialledTick;
       const wasSlow = probeTicks > this.timeoutTicks;
       this.lengthenTimeout(Math.max(this.timeoutTicks, probeTicks));

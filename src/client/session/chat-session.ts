@@ -49,7 +49,7 @@ export class ChatSession {
   problem: ErrorEvent = SESSION_ENDED;
   settings: OwnSettings = DEFAULT_SETTINGS;
 
-  /** @param hooks its `onEvent` receives all events, except replies to requests and the messages posted with `say` */
+  /** Starts a session. `hooks.onEvent` receives all events, except replies to requests and the messages posted with `say`. */
   constructor(
     connect: (hooks: SessionHooks) => Client,
     private readonly hooks: SessionHooks,
@@ -79,7 +79,10 @@ export class ChatSession {
     return this.requests.post(command);
   }
 
-  /** Posts a message; resolves once it is read back from the log. @param onMessage receives it in log order with other messages */
+  /**
+   * Posts a message, and resolves once it has been read back from the log.
+   * @param onMessage is called with the posted message, in log order relative to the other messages
+   */
   say(command: Command, onMessage: OnOwnMessage): Promise<AckEvent | ErrorEvent> {
     return this.requests.withId((id) => {
       this.posted.set(id, onMessage);
@@ -87,7 +90,7 @@ export class ChatSession {
     });
   }
 
-  /** Uploads a file. @param onStep receives progress events @param signal cancels the upload */
+  /** Uploads a file. `onStep` receives the progress events, and `signal` cancels the upload. */
   upload(file: FileToSend, onStep: (step: UploadEvent) => void, signal?: AbortSignal): Promise<AckEvent | ErrorEvent> {
     let cancel = () => {};
     const outcome = this.requests.withId<AckEvent | ErrorEvent>((id) => {
@@ -114,7 +117,7 @@ export class ChatSession {
     return this.requests.invite(invitation, room);
   }
 
-  /** @returns undefined if the room or person does not exist or the query fails */
+  /** Sends a query, and resolves with its rows; or with undefined if the room or person does not exist or the query fails. */
   async query<What extends QueryKind>(what: What, ...[args]: ArgsParameter<What>): Promise<RowsOf<What> | undefined> {
     const answer = await this.sendQuery(queryOf(what, args));
     return answer.type === 'answer' ? (answer.rows as RowsOf<What>) : undefined;

@@ -122,7 +122,7 @@ export class Client {
     return this.saveError === '' ? (this.options.outbox?.file ?? '') : '';
   }
 
-  /** Posts a command. Commands from the same turn of the event loop are batched. @param line the input line number, for errors */
+  /** Posts a command. Commands from the same turn of the event loop are batched. `line` is the input line number that errors report. */
   post(command: Command, id = '', line = 0): void {
     this.perform(this.session.post(withoutPersonalLinks(command), id, this.now(), line));
     if (this.flushing) return;
@@ -141,7 +141,8 @@ export class Client {
     const id = origin.id || `invitation ${this.invitationCount}`;
     const code = newCode(what, machine);
     this.invitations.set(id, () => {
-      // The user's nick is read only now, because until the session is open it is just the one that the client asks for.
+      // Read the user's nick only after the acknowledgement. Until the session is open, `state.nick` is only the nick
+      // that the client has asked for, and the account may have another.
       const nick = invitation.nick ?? this.state.nick;
       const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
       return { type: 'invited', what, nick, code, ...form, id };

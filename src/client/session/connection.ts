@@ -53,7 +53,7 @@ export class Connection {
   refusal = '';
   private readonly helloRetry: Retry;
 
-  /** @param endpoint the balancer's address for messages; '' if it is not known */
+  /** `endpoint` is the balancer's address as shown in status and error messages, or '' if it is not known. */
   constructor(
     private readonly cluster: string,
     private readonly endpoint: string,
@@ -101,7 +101,8 @@ export class Connection {
   }
 
   /**
-   * Restarts the timer that detects a dead balancer. Called per frame, and while reading is paused, when silence is expected.
+   * Restarts the timer that detects a dead balancer. It is called for each frame, and also while the client has paused
+   * reading, because no frames can arrive then.
    */
   onHeard(nowMs: number): void {
     this.heardMs = nowMs;
@@ -115,7 +116,7 @@ export class Connection {
     if (type === 'check') this.ping(nowMs);
   }
 
-  /** @returns whether this is a new assignment rather than a duplicate of the current one */
+  /** Handles the balancer's assignment of a server. Returns false if the frame only repeats the current assignment. */
   onAssigned({ assignment, server, reason, cluster }: FrameOf<'assigned'>): boolean {
     if (this.isCurrent(assignment)) return false;
     if (this.cluster === '') this.clusterName = cluster;
@@ -129,7 +130,7 @@ export class Connection {
     return true;
   }
 
-  /** Records the current server, and reports a change. @param server 0 if the client's gateway has no server yet */
+  /** Records the current server, and reports a change. `server` is 0 if the client's gateway has no server yet. */
   setServer(server: number): void {
     if (server && this.previousServer && server !== this.previousServer)
       this.out.emitStatus('rerouted', server, `was on server ${this.previousServer}, now on server ${server}`);

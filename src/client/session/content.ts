@@ -10,7 +10,7 @@ export const CONTENT = { text: optional(text), cards: optional(Cards) };
 export const EDIT_FIELDS = { room: text, index: count, ...CONTENT };
 export const TEXT_OR_CARDS = 'give either text or cards';
 
-/** @returns undefined unless exactly one of `text` and `cards` is given */
+/** Builds the command that edits a message. Returns undefined unless exactly one of `text` and `cards` is given. */
 export function editCommandOf({ text, cards, room, index }: ValuesOf<typeof EDIT_FIELDS>) {
   if (text === undefined)
     return cards && ({ type: 'edit-cards', room, index, cards } satisfies CommandOf<'edit-cards'>);

@@ -41,7 +41,7 @@ export class EffectQueue {
     this.effects.push({ type: 'event', event });
   }
 
-  /** @param origin the source of the command or query that failed */
+  /** Emits an `error` event. `origin` identifies the command or query that failed. */
   emitError(code: string, message: string, origin = NO_ORIGIN): void {
     this.emit(errorEvent(code, message, origin));
   }

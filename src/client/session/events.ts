@@ -92,7 +92,7 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly invitation?: string;
   /** The IRCv3 message tags, exactly as the IRC client sent them. */
   readonly tags?: string;
-  /** In a direct conversation: the same as `roomId`, for the programs that read this field. */
+  /** In a direct conversation: the conversation's ID. It equals `roomId`, and is kept for programs that already read this field. */
   readonly conversation?: number;
   /** Set on an inbox's placeholder for a message that retention has deleted. Only its room and index are known. */
   readonly expired?: true;
@@ -202,7 +202,7 @@ interface RoomEventBase extends RoomRef {
   readonly outside?: boolean;
   /** Set on a join that is not in the log: the client generates it on opening a room of which the user is already a member. */
   readonly again?: true;
-  /** Set on a join with `again` if the client asked for the room by a former name: that name. */
+  /** On a join with `again`: the former name of the room, if the client asked for the room by that name. */
   readonly former?: string;
 }
 
@@ -260,7 +260,7 @@ interface Reply {
 /** A page of a room's history. */
 export interface HistoryEvent extends Reply {
   readonly type: 'history';
-  /** '' if the query gave the room's ID. */
+  /** The name of the room, or '' if the query identified the room by its ID. */
   readonly room: string;
   readonly messages: readonly (MessageEvent | RoomEvent)[];
   /** Whether the room has older messages than these. */

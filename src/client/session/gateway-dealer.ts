@@ -58,8 +58,8 @@ export class GatewayDealer implements Dealer {
   private socket: TextSocket | undefined;
   private greeting: Greeting | undefined;
   /**
-   * Frames that the gateway sent in advance. They are buffered until the client has sent its first frame; undefined
-   * after that.
+   * Frames that the gateway has sent before the client's first request, to save a round trip. They are buffered until the
+   * client has sent its first frame. After that, this field is undefined.
    */
   private held: (readonly Uint8Array[])[] | undefined;
   /**
@@ -103,8 +103,8 @@ export class GatewayDealer implements Dealer {
     const [route, payload] = frames;
     const isBinary = route && payload && payload.length >= BINARY_BYTES;
     socket?.send(isBinary ? toBinaryMessage(route, payload) : frames.map(toBase64).join(' '));
-    // A `hello` frame means that this dealer is now the client's connection rather than a probe, so it announces
-    // `hello` when it reconnects.
+    // A `hello` frame shows that the client now uses this dealer as its connection, and not just to probe the gateway. So
+    // on a reconnect, tell the gateway to expect `hello` as the first frame.
     if (this.first !== 'hello' && route && decodeClient(route)?.type === 'hello') this.first = 'hello';
     if (held) machine.timers.soon(() => this.release(held));
   }
@@ -130,8 +130,8 @@ export class GatewayDealer implements Dealer {
 
   /** Connects at once. Replaces the current socket, or cuts short the backoff before the next attempt. */
   connect(): void {
-    // Open the new socket before closing the old one. The disconnect makes the client probe the other hosts, and this
-    // socket would have to wait for those, because a browser opens only one socket to an address at a time.
+    // Open the new socket before closing the old one. Closing makes the client probe the other hosts, and a browser opens
+    // only one WebSocket to an address at a time, so the new socket would have to wait for those probes.
     const socket = this.options.openSocket(
       this.url.replace('http', 'ws') + (this.first ? `?first=${this.first}` : ''),
       'synod',
@@ -155,8 +155,8 @@ export class GatewayDealer implements Dealer {
 
   /**
    * Closes the socket.
-   * @param cancelRetry cancels the next attempt. It is stored before the client is notified, because the client may
-   * then close this dealer
+   * @param cancelRetry a function that cancels the next connection attempt. It is stored before the client is told of the
+   * disconnect, because the client may react by closing this dealer
    */
   private disconnect(cancelRetry: Cancel = () => {}): void {
     const { socket, isUp } = this;

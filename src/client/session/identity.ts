@@ -107,7 +107,7 @@ export class Identity {
     return tokenSecret && this.wasTokenRefused && !this.signedUrl ? tokenSecret : code;
   }
 
-  /** The request to open or resume the session. @param nonce the server's nonce, which is signed */
+  /** Builds the request that opens or resumes the session. It includes a signature over the server's `nonce`. */
   open(
     nonce: Uint8Array,
     cluster: string,
@@ -137,7 +137,9 @@ export class Identity {
     return 'then' in proof ? proof.then(signed) : signed(proof);
   }
 
-  /** @returns true if the client must resume at its previous position, false if it is new to this log */
+  /**
+   * Handles the server's `welcome`. Returns true if the client must resume at its previous position, and false if it is new to this log.
+   */
   onWelcome({
     logId,
     nick,
@@ -182,7 +184,7 @@ export class Identity {
     if (position >= this.welcomePosition) this.latestNick = nick;
   }
 
-  /** Starts a new session for the same user. @param sameLog false if the cluster was restored or recreated */
+  /** Starts a new session for the same user. `sameLog` is false if the cluster was restored or recreated. */
   replace(sameLog: boolean): void {
     this.salt = this.options.newSalt();
     this.session = sessionOf(this.signer.key, this.salt);

@@ -64,7 +64,10 @@ export function tokenSecretOf(type: Invitation['type'], code: string): string | 
   return SECRETS[type] === 'token' ? code.replaceAll('-', '').toLowerCase() : undefined;
 }
 
-/** Formats a new code as a link or a token. @param baseLink the web app's URL with the cluster's connection details; '' if unknown */
+/**
+ * Formats a new secret code as a link or a token.
+ * @param baseLink the web app's URL with the cluster's connection details, or '' if that is unknown
+ */
 export function formOf(
   what: Invitation['type'],
   baseLink: string,
@@ -80,7 +83,7 @@ export function formOf(
   return what === 'add-password' || baseLink === '' ? {} : { link: linkOf(baseLink, invited) };
 }
 
-/** Builds an invitation link, or without a nick a join link. @param baseLink the web app's URL with the cluster's connection details */
+/** Builds an invitation link, or a join link if there is no nick. `baseLink` is the web app's URL with the cluster's connection details. */
 export function linkOf(
   baseLink: string,
   { join, nick, room }: { join: string; nick?: string; room?: string | undefined },

@@ -79,7 +79,7 @@ export class Mentions {
     });
   }
 
-  /** @param then receives no rows if the query fails */
+  /** Sends one of the queries about mentioned people, and passes its rows to `then`. If the query fails, the list is empty. */
   private rowsOf<What extends 'absent' | 'unreachable'>(
     what: What,
     args: ArgsOf<What>,

@@ -119,12 +119,12 @@ export class Outages {
     this.outage = undefined;
   }
 
-  /** @param posts how many of this client's posts were lost, or may have been */
+  /** Adds to the outage's summary the number of this client's posts that were lost, or may have been. */
   onPostsLost(posts: number): void {
     if (this.outage) this.outage.lostPosts += posts;
   }
 
-  /** Called when the client has caught up with the log. @param to the server that now serves it */
+  /** Called when the client has caught up with the log. `to` is the ID of the server that now serves the client. */
   onLive(to: number, nowMs: number): void {
     if (this.outage) this.outage.end ??= { to, atMs: nowMs };
     this.onProgress();

@@ -106,7 +106,7 @@ export class Outstanding {
     return this.pending.filter(({ seq }) => seq <= this.everSent);
   }
 
-  /** @returns the command's sequence number */
+  /** Queues a command, and returns its sequence number. */
   add(command: Command, { id, line }: Origin, postedMs?: number): number {
     const bytes = bytesOf(command);
     this.editCount += 1;
@@ -130,7 +130,7 @@ export class Outstanding {
     return this.uncertain > 0;
   }
 
-  /** Removes a command that an earlier session sent, so that it is not resent. @returns it; undefined if it is not pending here */
+  /** Removes and returns a command that an earlier session sent, so that it is not resent. Returns undefined if it is not pending. */
   removeEarlier({ session, seq }: EarlierSend): OutstandingCommand | undefined {
     const found = this.remove(({ before }) => before?.seq === seq && before.session === session);
     if (found) this.uncertain -= 1;

@@ -7,10 +7,10 @@ export class PendingReplies<Reply> {
   private lastId = 0;
   private ending: Reply | undefined;
 
-  /** @param prefix prepended to request IDs, to keep them unique if other code shares the client */
+  /** `prefix` is prepended to all request IDs, to keep them unique if other code shares the client. */
   constructor(private readonly prefix: string) {}
 
-  /** Allocates a request ID and resolves with the event that carries it. @param send issues the request with that ID */
+  /** Allocates a request ID, calls `send` to issue the request with it, and resolves with the event that carries the same ID. */
   withId<Event extends Reply>(send: (id: string) => void): Promise<Event> {
     if (this.ending) return Promise.resolve(this.ending as Event);
     this.lastId += 1;

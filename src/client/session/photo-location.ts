@@ -32,7 +32,10 @@ const COORDINATES = /[+-]\d\d\.\d+[+-]\d{3}\.\d+(?:[+-][\d.]+)?\//g;
 /** The start of a PNG chunk with metadata that is compressed or in hexadecimal, and so cannot be searched, or that is a GPS field. */
 const PNG_METADATA = /^(?:..Xt(?:Raw profile type (?:exif|app1|xmp)|exif:GPS)|..XtXML:com\.adobe\.xmp\0(?!\0\0))/i;
 
-/** @returns the content without its location; undefined if the file is no photo, or has none @throws Error if it is too large */
+/**
+ * Returns a photo without its location data, or undefined if the file is not a photo or has no location.
+ * @throws Error if the photo is too large to process in memory
+ */
 export async function withoutLocation(file: FileContent): Promise<FileContent | undefined> {
   const start = LATIN1.decode(await file.read(0, Math.min(16, file.bytes)));
   if (!PHOTO.test(start)) return undefined;
@@ -75,7 +78,10 @@ function eraseGpsDirectory(exif: Uint8Array): boolean {
   return true;
 }
 
-/** Drops the chunks of a PNG that may hold a location, since overwriting would break their checksums. @returns undefined if none does */
+/**
+ * Returns a PNG without the chunks that may hold a location, or undefined if it has none. The chunks are removed, because
+ * overwriting them would break their checksums.
+ */
 function withoutPngChunks(png: Uint8Array): Uint8Array | undefined {
   const view = new DataView(png.buffer);
   let kept = 8;

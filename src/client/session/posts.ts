@@ -105,8 +105,8 @@ export class Posts {
     const found =
       this.outstanding.isUncertain && seq > 0 ? this.outstanding.removeEarlier({ session, seq }) : undefined;
     if (!found) return 0;
-    // The old session's earlier alert reports were applied too, even if they caused no event. They must not be resent,
-    // because they could undo this command.
+    // The ended session's earlier alert reports were applied too, even if they caused no event in the log. Do not resend
+    // them, because they could undo the effect of the later command that was just found.
     for (const open of this.outstanding.pending)
       if (open.command.type === 'alert' && open.before?.session === session && open.before.seq < seq)
         open.mayBeHidden = true;
@@ -304,9 +304,10 @@ export class Posts {
   }
 
   /**
-   * Starts a new session when the outcome of sent commands can never be determined, because the log was replaced or another
-   * client uses the old session. Unsent commands are kept with their room IDs, because no log gives those to other rooms.
-   * @param sameCluster false if the commands restored from an earlier process were meant for another cluster; they are dropped
+   * Starts a new session when the outcome of sent commands can never be determined, because the log was replaced or
+   * another client uses the old session. Unsent commands are kept. Their room IDs are safe to keep, because even a
+   * restored log never reuses an ID for another room.
+   * @param sameCluster false if the commands restored from an earlier process were meant for another cluster; they are then dropped
    * @param rooms the rooms to rejoin first
    * @returns how many posts have an unknown outcome
    */

@@ -18,7 +18,7 @@ import type { RowStore } from './row-store';
 export interface ProfileLookup {
   /** A person's profile; undefined while it loads, and null if they are gone or hidden. */
   of(who: PersonRef): Profile | null | undefined;
-  /** The loaded profiles by case-folded nick. @param text also fetches those whose name or nick contains this text */
+  /** Returns the loaded profiles by case-folded nick. With `text`, also starts loading the profiles whose name or nick contains it. */
   search(text?: string): ReadonlyMap<string, Profile>;
 }
 

@@ -81,7 +81,7 @@ type ErrorAnswer = Extract<ServerMessage, { readonly type: 'error' }>;
 /** A page of a room's history: the messages before an index, or the latest ones for index 0. */
 type HistoryPage = Omit<Extract<Query, { readonly type: 'history' }>, 'type'>;
 
-/** @param later the events that refer to the fetched messages, such as edits and reactions */
+/** Receives a page of history. `later` has the events that refer to the page's messages, such as edits and reactions. */
 type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
 export interface QueryOptions {
@@ -170,7 +170,7 @@ export class Queries {
     return id;
   }
 
-  /** Fetches a page of history without emitting it. @param onEvents receives the events, oldest first; none if the query fails */
+  /** Fetches a page of history without emitting it. `onEvents` receives the events, oldest first, or an empty list if the query fails. */
   queryHistory(page: HistoryPage, onEvents: OnEvents): number | undefined {
     return this.sendQuery({ type: 'history', ...page }, { onError: () => onEvents([], []) }, ({ runs, later }) =>
       onEvents(eventsOf(runs), eventsOf(later)),
@@ -234,7 +234,7 @@ export class Queries {
     for (let lane = 0; lane < PARALLEL_PAGES; lane += 1) next();
   }
 
-  /** Sends a query on the client's own behalf. @param then receives the answer or error; no event is emitted */
+  /** Sends a query that the client needs for itself. The answer or error goes to the callback `then`, and no event is emitted. */
   queryQuietly(query: SingleQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
     const refusal = this.refusalOf(query);
@@ -291,7 +291,7 @@ export class Queries {
     this.sendNext();
   }
 
-  /** Carries the queries over to a new session. @param after the sequence number, in that session, that they all wait for */
+  /** Carries the pending queries over to a new session. They all wait for the outcome of that session's command number `after`. */
   restart(after: number): void {
     this.settledThrough = 0;
     for (const entry of this.pending.values()) Object.assign(entry, { after, isSent: false });
@@ -432,6 +432,9 @@ export interface SidebarQuery {
   /** The room whose row is wanted; by default, all. */
   readonly room?: WhichRoom | undefined;
   readonly onlyConversations?: boolean;
-  /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
+  /**
+   * Whether to emit rows again when the server reports a change. Concurrent queries with `watch` are combined into one,
+   * so their answers carry no request ID.
+   */
   readonly watch?: boolean;
 }

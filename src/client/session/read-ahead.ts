@@ -16,7 +16,7 @@ export interface PartSource {
   nowMs(): number;
 }
 
-/** Yields the bytes in [from, to), in order. @throws what `source.read` throws, when that part is due */
+/** Yields the bytes in [from, to), in order. An error from `source.read` is thrown when the consumer reaches the part that failed. */
 export async function* readAhead(source: PartSource, from: number, to: number): AsyncGenerator<Uint8Array> {
   const request = (start: number, end: number) => {
     const answer = source.read(start, end - start);

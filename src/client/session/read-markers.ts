@@ -11,7 +11,7 @@ export class ReadMarkers {
   private readonly sent = new Map<WhichRoom, number>();
   private lastMs = Number.NEGATIVE_INFINITY;
 
-  /** @param post queues the marker's command; returns false if it cannot be queued now */
+  /** `post` queues the command for one read marker, and returns false if it cannot be queued now. */
   constructor(private readonly post: (room: WhichRoom, index: number) => boolean) {}
 
   get isIdle(): boolean {

@@ -123,7 +123,7 @@ export class LogReader {
     this.out.read(this.position);
   }
 
-  /** @returns whether any event was new */
+  /** Passes on the events that have not been read yet, and returns whether there were any. */
   private takeAll(runs: readonly WireRun[]): boolean {
     const before = this.position;
     for (const event of sharedEventsOf(runs)) {

@@ -8,7 +8,7 @@ const PEER_PROBLEMS: Readonly<Partial<Record<RefusalReason, string>>> = {
   'broken off': 'it closed the connection during the handshake',
 };
 
-/** Explains why a connection was refused. @param self the name to use for the local process in the explanation */
+/** Explains why a connection was refused. `self` is the name by which the explanation refers to the local process. */
 export function formatRefusal({ address, bound, why }: Refusal, self = 'this process'): string {
   if (bound) return `refused a connection to ${address}: ${PEER_PROBLEMS[why]}`;
   switch (why) {

@@ -5,7 +5,7 @@ export class Retry {
   private dueMs = Number.POSITIVE_INFINITY;
   private pauseMs: number;
 
-  /** @param firstMs the first pause; each is twice as long as the one before, up to `maxMs` */
+  /** The first delay is `firstMs`. Each further delay is twice as long as the one before, up to `maxMs`. */
   constructor(
     private readonly firstMs: number,
     private readonly maxMs: number,

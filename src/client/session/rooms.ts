@@ -113,7 +113,9 @@ export class Rooms {
     return [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
   }
 
-  /** Restores the names of the user's rooms from a saved session. Negative numbers stand in for their IDs until the welcome. */
+  /**
+   * Restores the names of the user's rooms from a saved session. They get negative placeholder IDs until the server's `welcome` arrives.
+   */
   restore(rooms: readonly string[]): void {
     for (const [at, room] of rooms.entries()) this.joined.set(-1 - at, room);
   }
@@ -128,7 +130,7 @@ export class Rooms {
       this.requested.delete(keyOf(nameIn(command.room, this.joined.get(Number(command.room)))));
   }
 
-  /** Takes the user's list of rooms from the server's `welcome`. @param position where this client starts reading the log */
+  /** Takes the user's list of rooms from the server's `welcome`. `position` is where this client starts reading the log. */
   onWelcome(rooms: readonly RoomState[], position: number, time: number): void {
     this.position = Math.max(this.position, position);
     this.time = Math.max(this.time, time);
@@ -176,7 +178,7 @@ export class Rooms {
     this.showInOrder(event, this.historyToFetch(event));
   }
 
-  /** @param event the next event of the log @param isOwn whether the event is about this session's user */
+  /** Handles the next event of the log. `isOwn` says whether the event is about this session's user. */
   onEvent(event: WireEvent, isOwn: boolean): void {
     const { kind, room, roomId = 0, position, index } = event;
     // If this session's own post arrives during catch-up, enter its room now. Otherwise the post would not be shown.
@@ -289,7 +291,11 @@ export class Rooms {
     this.out.emit({ type: 'room-event', position, room, roomId, nick, index, ...entered, ...(former && { former }) });
   }
 
-  /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
+  /**
+   * Converts a log event to a client event, and emits it.
+   * @param later is given only if the event is a message from a page of history. It lists the edits, reactions and other
+   * later events for that page, and those that refer to this message are applied to it
+   */
   private show(event: WireEvent | SyntheticJoin, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showSyntheticJoin(event);
     const shown = this.options.isOnSharedConnection ? getOrInsert(sharedEvents, event, eventOf) : eventOf(event);

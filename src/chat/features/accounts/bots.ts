@@ -37,7 +37,7 @@ import { lockOut, remove } from './people';
 const KEPT_TOKENS = 16;
 /** The maximum number of rooms named in a bot's query row. With all of them, the result could exceed the size of a network message. */
 const NAMED_ROOMS = 8;
-/** A member may create this multiple of `botsPerMember` bots in total. Removed bots count, as their names stay reserved. */
+/** Over time, a member may create this many times `botsPerMember` bots. Removed bots count too, because their names stay reserved. */
 const BOT_NAMES_FACTOR = 4;
 
 /**
@@ -98,8 +98,8 @@ function giveToken(
 }
 
 /**
- * Makes an admin the owner of a bot, which keeps its token. It is refused if the token was revoked, or if the present
- * owner is suspended, because they could still read with it. Such a bot needs a new token.
+ * Makes an admin the owner of a bot without replacing the bot's token. The command is refused if the token was revoked, or if the current
+ * owner is suspended, because that owner could use the token to read the chat again. In both cases the bot needs a new token.
  */
 const takeOver = adminCommand('take-over-bot', { nick: nameOrId }, ({ state, person }, { nick }): AdminResult => {
   const found = findBot(state, nick);
@@ -124,8 +124,8 @@ const setBudget = adminCommand(
 ).publish("give a bot or webhook a person's limits; with own: false it shares its owner's; for admins");
 
 /**
- * Refuses a new bot if the member has too many bots, or has used too many bot names. A bot with its own budget counts
- * only towards the limit on names.
+ * Refuses a new bot if the member has too many bots, or has used too many bot names. A bot to which an admin has given a
+ * budget of its own counts towards the limit on names, but not towards the limit on bots.
  */
 function refuseOneMore(state: ChatState, actor: Actor, isNewName: boolean): Refusal | undefined {
   if (state.actsAsAdmin(actor)) return undefined;

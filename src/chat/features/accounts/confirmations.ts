@@ -66,7 +66,7 @@ function importedAs(state: ChatState, nick: string, fullName: string): Person | 
   const words = nick.split(/[-._]/);
   const byNick = [nick, ...['', '-', '.', '_'].map((gap) => words.join(gap))].map((one) => state.personNamed(one));
   const byName = [fullName, nick].flatMap((one) => [...profiles.keys('name', comparableName(one))].sort());
-  // If only a nickname was imported, `bob-okafor` may be `bob`.
+  // If the import had only a username and no full name, match by first name: the newcomer `bob-okafor` may be the imported `bob`.
   const first = state.personNamed(words[0] ?? '');
   const { name, realName } = profiles.of(first?.key);
   const byFirstName = (name + realName).includes(' ') ? [] : [first];
@@ -138,8 +138,8 @@ const confirm = adminCommand(
 ).publish('let in the accounts with these IDs from waiting-accounts; on: false declines them; for admins');
 
 /**
- * Whether the sender's credential descends from a credential of these people. Such a sender may not vouch for them, or
- * two of a thief's accounts could confirm each other and erase their link to the stolen device.
+ * Whether the sender's credential was created, directly or indirectly, with a credential of one of these people. Such a sender may not
+ * vouch for them. Otherwise two accounts of a thief could confirm each other, and so hide that they came from the stolen device.
  */
 function descendsFrom({ state, credential }: Request, people: readonly PersonKey[]): boolean {
   const roots = state.isEnabled(VERSION_0_6) ? people.flatMap((key) => state.everHeldBy(key)) : [];
@@ -148,8 +148,8 @@ function descendsFrom({ state, credential }: Request, people: readonly PersonKey
 
 /**
  * Lifts the suspension of a person's credentials.
- * @param mayVouch whether the admin becomes their new parent, so that a theft report by the original inviter cannot
- * suspend them again
+ * @param mayVouch whether to record the admin's credential as the creator (parent) of the person's credentials, so that a
+ * later theft report by the original inviter cannot suspend them again
  */
 function reinstate({ state, credential }: Request, holder: PersonKey, rows: readonly Credential[], mayVouch: boolean) {
   const table = state.table(Credentials);

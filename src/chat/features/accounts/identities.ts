@@ -144,7 +144,10 @@ const vouch = gatewayCommand(
 );
 type Vouched = Omit<Of<typeof vouch>, 'type'>;
 
-/** Adds the device that has signed in, or lifts the suspension of only that device. @param isSameIdentity whether the account was linked to this identity before */
+/**
+ * Adds the device that has signed in to the account. If the device is known and suspended, lifts the suspension of that device only.
+ * @param isSameIdentity whether the account was already linked to this identity before the sign-in
+ */
 function signInDevice(
   application: Application,
   person: EditablePerson,
@@ -182,8 +185,8 @@ function accountFor({ state }: Application, vouched: Vouched): Person | Refusal 
   }
   if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');
   if (owner) {
-    // An identity that was linked later, from a device, may be a thief's, so another can replace it once it is revoked.
-    // The identity with which the account was created cannot be replaced.
+    // A single sign-on identity that was linked to an existing account may belong to a thief, so once it is revoked, a
+    // different identity may be linked instead. The identity with which the account was created can never be replaced.
     const isOriginal = state.revokedOf(owner.key).some(isOriginalSignOn);
     if (
       hasProvider(state, owner) ||
@@ -219,8 +222,8 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
   if (issuer === '' || issuer !== signInRules(state).issuer) return refuse('unknown-provider');
   if (undecidedIssuers(state).length > 0) return refuse('issuer-changed');
   const owner = state.people.get(state.personOf(key));
-  // The gateway cannot prove to the servers that the browser owns this key, so refuse keys that carry rights of their
-  // own.
+  // The gateway cannot prove to the servers that the browser owns this key. So refuse the keys that have special rights
+  // in the configuration, such as the gateway's key and the first admin's key.
   if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key)) return refuse('reserved-key');
   const device = state.credentialWithKey(key);
   if (owner && (device?.kind !== 'device' || device.isRevoked)) return refuse('sign-in-with-revoked-key');
@@ -270,15 +273,15 @@ function checkedIdentities(state: ChatState): readonly LinkedIdentity[] {
     .filter((row) => row.dueAt > 0 && row.issuer === issuer);
 }
 
-/** Leases the most overdue checks to a gateway, so that no two gateways use one refresh token. */
+/** Assigns the most overdue account checks to one gateway for a limited time, so that two gateways never use the same refresh token. */
 const claimChecks = gatewayCommand(
   'claim-checks',
   { issuer: ISSUER, batch: RandomId },
   ({ state, monotonicTime: now }, { issuer, batch }): Result => {
     const due = checkedIdentities(state).filter((row) => row.dueAt <= now && issuer === signInRules(state).issuer);
     for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
-      // If an earlier lease ran out without a report, that gateway may have died just after the provider replaced the
-      // token.
+      // If another gateway had claimed this check and never reported, it may have died just after the identity provider
+      // replaced the refresh token. The stored token may then be outdated.
       const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
       state.table(Identities).put({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
     }
@@ -297,8 +300,8 @@ const claimedChecks = query('claimed-checks', {
 });
 
 /**
- * A gateway reports the result of checking one person. `token` is the renewed refresh token, or ''. The report is
- * ignored if another batch has claimed the check, or the person has signed in since.
+ * A gateway reports the result of checking one person with the identity provider. `token` is the renewed refresh token, or ''. The report
+ * is ignored if the check has since been claimed again under another batch ID, or if the person has signed in meanwhile.
  */
 const reportCheck = gatewayCommand(
   'report-check',

@@ -146,8 +146,8 @@ const enabledVersion = query('enabled-version', {
 });
 
 /**
- * A gateway reports that it has a mail server, and whether that works. It takes over the sending of notifications if
- * the present sender has no mail server, or has a failing one while its own works.
+ * A gateway reports that it has a mail server, and whether that server works. The gateway takes over sending notifications if the gateway
+ * that sends them now has no mail server, or if that gateway's mail server fails while the reporting gateway's works.
  */
 const sendMail = gatewayCommand('send-mail', { problem: Problem }, (application, { problem }, session): Result => {
   const { state, monotonicTime: now } = application;

@@ -122,8 +122,8 @@ function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<
   const found = findPerson(state, nick);
   if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
-  // A theft that began in the future would match none of the thief's credentials. Allow one minute, as the admin's
-  // clock may be ahead.
+  // Refuse a start of the theft that lies in the future, because none of the thief's credentials would be newer than it.
+  // Allow one minute, as the admin's clock may be ahead.
   if (since !== undefined && since > state.time + MINUTE_MS) return refuse('future-theft');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   if (refusal) return refusal;
@@ -294,7 +294,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   exemptFromChecks(state, key);
   changeRole(application, author, person, 'admin');
   application.audit(author, `${done} as an admin`);
-  // Suspend the accounts that a thief may hold only now, so that the notice about them also reaches the new admin.
+  // Suspend the accounts that a thief may control only after the promotion, so that the notice about them also reaches the new admin.
   if (found && state.isEnabled(VERSION_0_6)) suspendSuspects(application, person, {});
 }
 
@@ -344,9 +344,11 @@ function recoverPerson(
 }
 
 /**
- * During a recovery, unlinks a single sign-on identity that a thief may have linked, and takes back an admin role that
- * came from it. That also lifts a suspension by the provider. A suspended link that is too old to be a thief's is kept:
- * its owner has probably left the organization, and must not get back in by claiming to have lost a device.
+ * During an account recovery, unlinks a single sign-on identity that a thief may have linked, and takes back an admin
+ * role that came from that identity. Unlinking also lifts a suspension by the identity provider.
+ *
+ * If the provider has suspended the person and the link is too old to be a thief's, the link is kept. The person has
+ * probably left the organization, and must not get back in by claiming to have lost a device.
  */
 function recoverLink(application: Application, author: Author, person: Person): void {
   const { state } = application;
@@ -385,7 +387,8 @@ export function refuseNonMember({ nick, role }: Person): Refusal | undefined {
 }
 
 export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  // Count only other admins who have access and a device. The rest may need a login link from this admin, which this change would cancel.
+  // Count only other admins who have access and can sign in. An admin who cannot sign in may depend on a login link from
+  // the admin who is being demoted or removed, and that link would be cancelled.
   const canTakeOver = (other: string) =>
     other !== key &&
     hasAccess(state, other) &&

@@ -53,20 +53,21 @@ export interface Recovery {
 function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Recovery, now = state.time) {
   const since = chosen ?? now - THEFT_MS;
   const roots = state.everHeldBy(victim.key);
-  // Trust the admin's credential and its ancestors in the same account, so that their other devices are spared too.
+  // Trust the credential of the admin who does the recovery, and the admin's own earlier credentials from which it
+  // descends. Devices that the admin has added with any of these are then not suspended either.
   const kept = new Set<number>();
   for (let row = by; row && row.owner === by?.owner && !kept.has(row.id); ) {
     kept.add(row.id);
     row = state.table(Credentials).get(String(row.parent));
   }
-  // A member has only a few invitees, so unless a time was given, all of them are suspects, however old. A thief may
-  // have demoted the victim, so a recently demoted victim is treated as an admin.
+  // If the victim is a member and no start of the theft was given, suspect everybody whom they ever invited; a member has
+  // only a few invitees. A recently demoted victim is treated as an admin, because the thief may have demoted them.
   const isEnabled = state.isEnabled(VERSION_0_6);
   const wasAdmin = victim.role === 'admin' || grantsOf(state, victim.key, since).some((one) => one.kind === 'demotion');
   const invitees = wasAdmin || chosen !== undefined ? [] : withDescendants(state, victim, roots);
   const traced = traceTheft(state, roots, { kept, since, grantsSince: since });
-  // Spare the victim's own link. A recovery with a server's key has just created it, and any other recovery replaces it
-  // anyway.
+  // Do not suspect the victim's own login link. A recovery with a server's key has just created that link, and any other
+  // recovery is about to replace it.
   const link = state.codeOf(victim.key);
   const tree = [...new Set([...traced, ...invitees])].filter((row) => row !== link).sort(byId);
   const holders = new Set([by?.owner, victim.key, ...tree.map((row) => holderOf(state, row))]);
@@ -92,7 +93,8 @@ export function suspendSuspects(application: Application, victim: Person, recove
     announceStopped(application, AUTHOR, [bot], () => `${victim.nick} made it, and has lost a device`);
     revoke(application, row, refuse('owner-locked-out', victim.nick));
   }
-  // An imported account that nobody has claimed has no credential to suspend, so it loses the role instead.
+  // The thief may have promoted an imported account that nobody has claimed yet. Such an account has no credential to
+  // suspend, so demote it instead.
   const ids = new Set(tree.map(({ id }) => id));
   for (const key of [...state.table(People).keys('adminState', 'invited')].sort()) {
     if (!grantsOf(state, key, since).some(({ by }) => ids.has(by))) continue;

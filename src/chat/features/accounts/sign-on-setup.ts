@@ -23,7 +23,8 @@ const acceptIssuer = adminCommand('accept-issuer', { sameAs: ISSUER }, ({ state 
   const links = state.table(Identities).rows();
   if (sameAs !== '' && !links.some((link) => link.issuer === sameAs)) return refuse('unused-issuer');
   if (sameAs !== '' && issuer === '') return refuse('unknown-provider');
-  // Mark the provider as suspect: after a move it may refuse its old refresh tokens, and that must not suspend anybody.
+  // Mark the identity provider as possibly faulty. After moving to a new issuer URL, it may refuse the refresh tokens
+  // that it issued before, and those refusals must not suspend anybody.
   state.table(IdentityProvider).merge({ acceptedIssuer: issuer, sameAs, suspectedAt: state.monotonicTime });
   return `accepted the issuer ${issuer}, with ${sameAs === '' ? 'new accounts' : `the accounts of ${sameAs}`}`;
 }).publish('say which former issuer had the same accounts as the present one, or none; for admins');

@@ -11,9 +11,9 @@ import { shorten } from '../../values/text';
 import { applyReport } from './reports';
 
 /**
- * Shows an alert of the servers to every admin.
- * @param text a plain message for each admin whose card does not change. That happens if they resolved it by hand or
- * have too many cards, or if the alert began before they became an admin or before the upgrade from 0.4.0
+ * Shows one of the servers' own alerts to every admin, as a card.
+ * @param text a plain message that is sent instead to each admin whose card this report does not change. That happens if the admin has
+ * resolved the card by hand or has too many cards, or if the alert began before they became an admin or before the upgrade from 0.4.0
  */
 export function alertAdmins(application: Application, sent: AlertReport, text: string): void {
   const { state } = application;

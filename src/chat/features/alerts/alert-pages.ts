@@ -41,8 +41,8 @@ export function whyHeld(state: ChatState, card: AlertCard, recipients: PageRecip
   if (recipients.people.length + recipients.groups.length === 0) return undefined;
   const own = state.table(UrgentMessages).find('author', author);
   if (own.filter((row) => row.state === 'waiting' && pagesAll(row, recipients)).length >= MAX_PAGING) return 'held';
-  // A card that has paged within the last hour may use only half of the hourly limit, so that a flapping alert cannot
-  // starve the others.
+  // A card that has paged within the last hour may page again only while its sender has used less than half of the hourly
+  // limit, so that a flapping alert cannot use up the pages that other alerts need.
   const share = hasJustPaged(card, now) ? 0.5 : 1;
   return hasAllowance(state, (state.personNumbered(author) as Person).key, now, share) ? undefined : 'over-allowance';
 }

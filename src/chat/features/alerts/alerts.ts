@@ -71,8 +71,8 @@ function refuseReport({ limits }: ChatState, { alerts, card, cardKey }: AlertRep
 }
 
 /**
- * Refuses a report for a room in which the sender has no summary card, if there is no space left for one. Alerts that
- * exceed the limits must be counted on such a card. Only alerts in very many rooms get this far.
+ * Refuses an alert report if the sender has no summary card in the room, and the table of cards has no space for one. The summary card is
+ * needed to count the alerts that exceed the limits. In practice, this happens only with alerts in very many rooms.
  */
 function refuseOneMoreRoom(state: ChatState, { number }: Person, room: string): Result {
   const cards = state.table(AlertCards);
@@ -140,8 +140,8 @@ function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, second
   if (seconds < MIN_HEARTBEAT_SECONDS) return refuse('heartbeat-too-short', MIN_HEARTBEAT_SECONDS);
   const heartbeats = state.table(Heartbeats);
   if (heartbeats.has(key)) return undefined;
-  // Refuse a webhook that has open alerts: its monitor's reports would count as heartbeats from now on, and nobody
-  // would see them.
+  // Do not turn a webhook with open alerts into a heartbeat. The reports of its monitoring system would count as
+  // heartbeats from then on, and nobody would see them.
   const cards = state.table(AlertCards).find('author', number);
   if (cards.some((one) => one.cardKey !== HEARTBEAT_KEY && one.resolvedAt === undefined))
     return refuse('webhook-has-alerts', nick);
@@ -173,7 +173,7 @@ function openCards(state: ChatState, room: string): readonly AlertCard[] {
   return cards.filter(({ resolvedAt }) => resolvedAt === undefined).sort((a, b) => b.index - a.index);
 }
 
-/** Times are in milliseconds since the epoch. `index` is that of the card's message, and `reports` counts the repetitions too. */
+/** Times are in milliseconds since the epoch. `index` is the message index of the card. `reports` includes repeated reports. */
 const ALERT_ROW = {
   index: count,
   title: text,

@@ -26,8 +26,8 @@ import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
 
 /**
- * If a card fires again after being resolved for this long, the reply is shown in the room as well as in the thread,
- * because people have stopped watching the card.
+ * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as
+ * in the card's thread, because people have stopped watching the card.
  */
 const FORGOTTEN_MS = 5 * MINUTE_MS;
 const FULL_NOTE = 'More alerts came than can be remembered. Look at the monitor, and then resolve this card by hand.';

@@ -18,10 +18,7 @@ import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
 import { openDiskEvents } from './disk-events';
 
-/**
- * A health notice is forgotten this long after it was resolved. If its checks fail again sooner, that counts as a
- * repetition.
- */
+/** A resolved health notice is deleted after this long. If its checks fail again before then, it counts as the same problem recurring. */
 export const FORGET_MS = 12 * 3_600_000;
 export const MAX_ANNOUNCED = 64;
 
@@ -74,8 +71,8 @@ const BackupReports = table('backupReports', {
 });
 
 /**
- * The health notices, one for each host or subject. The bound is 0 rows, because it counts only rows that members can
- * cause.
+ * The health notices, one for each host or subject. The declared size limit is 0 rows, because that limit covers only
+ * rows that members can create, and only the servers create these.
  */
 export const HealthNotices = table('alerts', {
   row: HealthNotice,

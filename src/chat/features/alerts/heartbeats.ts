@@ -74,8 +74,8 @@ export function hasRunningHeartbeat(state: ChatState, key: PersonKey): boolean {
 }
 
 /**
- * Pauses a heartbeat by setting the time of its last check to 0. Once the webhook has access again, the next check
- * takes that gap for an outage, and restarts the interval.
+ * Pauses a heartbeat by setting the time of its last check to 0. Once the webhook has access again, the next check sees a
+ * long gap since that time, treats the gap as an outage, and restarts the heartbeat's interval.
  */
 export function pauseHeartbeat(state: ChatState, key: PersonKey): void {
   state.table(Heartbeats).merge({ key, lookedAt: { time: 0, monotonicTime: 0 }, isRestarted: false });
@@ -124,8 +124,8 @@ function report(application: Application, { key, seconds }: Heartbeat, alertStat
 }
 
 /**
- * Whether sweeps must check this heartbeat. An overdue one is checked only if its alert is gone, as after its card was
- * deleted or has expired, so that it fires again.
+ * Whether sweeps must check this heartbeat. A heartbeat that is already overdue is checked only if its alert no longer
+ * exists, for example because the card was deleted or has expired. The check then fires the alert again.
  */
 function isWaiting(state: ChatState, { key, isOverdue }: Heartbeat): boolean {
   const { number, rooms } = state.people.get(key) as Person;
@@ -145,10 +145,10 @@ export function isLookDue(state: ChatState, { monotonicTime: now }: Now): boolea
 }
 
 /**
- * Updates a heartbeat after a check, and postpones its deadline if the cluster was down. The first outage after a
- * request restarts the interval, because the next request may have been lost in it. Further outages only add their
- * length, or a cluster that keeps failing would never fire the alert. Both clocks are compared, because the monotonic
- * one stands still while no server runs.
+ * Updates a heartbeat after a check, and postpones its deadline if the cluster was down. The first outage after a request
+ * restarts the interval, because the next request may have been lost during the outage. Further outages only postpone the
+ * deadline by their length; otherwise a cluster that keeps failing would never fire the alert. Outages are detected on
+ * both the wall clock and the monotonic clock, because the monotonic clock stands still while no server runs.
  */
 function afterLook(row: Heartbeat, { time, monotonicTime }: Now): Heartbeat {
   const passedMs = monotonicTime - row.lookedAt.monotonicTime;

@@ -1,7 +1,6 @@
 /**
- * Retention must not silently delete something that still needs attention. When it deletes the message of a firing
- * alert, or an urgent message that nobody has acknowledged, this file posts a new message in which that continues (ADR
- * 90).
+ * Retention must not silently delete something that still needs attention. When it deletes the message of a firing alert, or an urgent
+ * message that nobody has acknowledged, this file posts a new message that takes over the alert or the paging (ADR 90).
  */
 
 import { counted } from '../../../lib/format';
@@ -23,8 +22,8 @@ import { EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
 import { HEARTBEAT_KEY } from './heartbeats';
 
 /**
- * With a retention limit shorter than this, expired cards and unanswered messages are not posted again and again. That
- * would be endless work that counts against nobody's budget.
+ * If a room's retention limit is shorter than this, expired alert cards and unacknowledged urgent messages are not
+ * reposted. The copies would soon expire too, which would cause endless work that no rate limit covers.
  */
 const MIN_REPOST_MS = HOUR_MS;
 
@@ -72,8 +71,7 @@ export function expireHistory(application: Application, room: string, floor: Mar
 function repostCard(application: Application, card: AlertCard, alerts: readonly Alert[]): void {
   const { state } = application;
   const index = (state.roomsByKey.get(card.room) as Room).messages + 1;
-  // Sort the alerts: an index lists rows in another order after a restart, and all servers must insert them in the same
-  // one.
+  // Sort the alerts, so that all servers insert them in the same order. The order in which an index lists rows changes after a restart.
   for (const alert of alerts.toSorted((a, b) => (a.key < b.key ? -1 : 1)))
     state.table(Alerts).put({ ...alert, index, label: '' });
   const author = withoutCommand(state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK, card.author);

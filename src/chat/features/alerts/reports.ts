@@ -43,8 +43,8 @@ const LATE_MS = 10 * MINUTE_MS;
 export const SUMMARY_MS = 30_000;
 
 /**
- * The effect of a reported event on an alert. `begin` and `end` change its state, and `worsen` raises its severity;
- * these three update its card.
+ * The effect of a reported event on an alert. `begin` and `end` change the alert's state, and `worsen` raises its
+ * severity. Only these three update the alert's card as a change of the alert.
  */
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
 
@@ -112,7 +112,7 @@ export function applyReport(
   // Charge for the rows, so that in a storm of alerts further reports wait for later rounds, and do not stall the
   // servers.
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
-  // A new card has reserved the room's next message index, so it is posted before the replies to other cards can take that.
+  // Publish new cards first. A new card has reserved the room's next message index, which a reply to another card would otherwise take.
   const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
   for (const one of touched) publish(application, author, one, report, resolution);
   for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);
@@ -120,7 +120,7 @@ export function applyReport(
 
 /** Writes the alerts of one report to their table, and collects the cards that they change. */
 class ReportReader {
-  /** By the index of the card's message. */
+  /** The cards that the report has changed, by the message index of each card. */
   readonly touched = new Map<number, Touched>();
   readonly acknowledged = new Set<number>();
   private readonly state: ChatState;
@@ -139,7 +139,7 @@ class ReportReader {
 
   take(sent: AlertEvent): void {
     const { state, time, monotonicTime } = this.application;
-    // A start that lies far ahead comes from a wrong clock, and would make all later outages look old.
+    // Ignore a `startsAt` far in the future. It comes from a wrong clock, and would make the reports of all later outages look outdated.
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const alerts = state.table(Alerts);
     const known = this.known(event);
@@ -227,7 +227,11 @@ class ReportReader {
     return touched;
   }
 
-  /** Forgets the oldest ended alerts of the author's budget if their rows are needed. @returns how many rows the report may add */
+  /**
+   * If the table is too full for the report's new alerts, deletes the oldest resolved alerts of the author and of the
+   * accounts that share the author's budget.
+   * @returns how many rows the report may add
+   */
   private makeRoom(): number {
     const { state, author, report } = this;
     const alerts = state.table(Alerts);

@@ -55,9 +55,9 @@ export function dropLinkedAddress(state: ChatState, person: PersonKey): void {
 }
 
 /**
- * Takes away a device-linked identity's influence on its account: the e-mail address, the periodic checks and the admin
- * group. Its row stays, so that if it was the owner's own identity, signing in before linking it again does not create
- * a second account.
+ * Disables a single sign-on identity that was linked from a device. The identity no longer supplies the account's e-mail
+ * address, is no longer checked with the provider, and no longer grants the admin role. Its row stays: if the identity
+ * was the owner's after all, signing in with it before linking it again must not create a second account.
  */
 export function endDeviceLink(state: ChatState, person: PersonKey): void {
   dropLinkedAddress(state, person);

@@ -71,8 +71,8 @@ function findOne(rows: readonly Credential[], wanted: string): Credential | unde
 }
 
 /**
- * Returns the revoked ancestors of a credential that were in use during the theft. A thief can replace the stolen
- * device by a new one with a similar name, so the one that the owner reports may not be the first that the thief held.
+ * Returns the revoked credentials from which this one descends, and that were in use during the theft. A thief can add a new device with a
+ * similar name and revoke the stolen one, so the device that the owner reports may not be the first that the thief held.
  * @param trusted the IDs of ancestors at which to stop
  * @param since when the theft began; 0 if unknown
  */
@@ -82,8 +82,8 @@ function removedMakersOf(
   trusted: ReadonlySet<unknown>,
   since: number,
 ): readonly Credential[] {
-  // Stop at a parent that is newer than its child. An admin's confirmation assigned that parent, which did not create
-  // the credential.
+  // Stop at a parent that is newer than its child. Such a parent did not create the credential: it was recorded when an
+  // admin confirmed the account.
   const untrustedParentOf = ({ id, parent }: Credential) =>
     parent >= id || trusted.has(parent) ? undefined : state.table(Credentials).get(String(parent));
   const makers: Credential[] = [];
@@ -148,8 +148,8 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
 );
 
 /**
- * Asks the admins to recover the account of a recently demoted admin who reports a theft. The thief may have done the
- * demotion, and a member's report cannot suspend the admins whom the thief made.
+ * Asks the admins to recover the account of a recently demoted admin who reports a theft. The thief may have demoted
+ * them, and now that they are a member, their own report cannot suspend the admins whom the thief has promoted.
  */
 function askForRecovery({ application, state, person: { key, nick } }: Request, since = 0): void {
   const wasAdmin = grantsOf(state, key, since || state.time - THEFT_MS).some(({ kind }) => kind === 'demotion');
@@ -163,7 +163,7 @@ function askForRecovery({ application, state, person: { key, nick } }: Request, 
  */
 function reportLeftovers(request: Request, device: string): void {
   const { application, state, person, credential } = request;
-  // The command's `since` and `keep` are ignored, because the thief chooses them.
+  // Ignore the command's `since` and `keep`. The sender may be a thief, who could use them to hide credentials from the notice.
   const { roots, affected, scanned } = select(request, { device });
   application.work.chargeScan(person.key, scanned);
   const isRecent = ({ owner, since }: Credential) =>
@@ -179,9 +179,9 @@ function reportLeftovers(request: Request, device: string): void {
 }
 
 /**
- * Unlinks a single sign-on identity that was linked with a stolen credential. An employee who is about to leave must
- * not escape the provider's checks by reporting a theft, so the link is left for the admins to judge if it is old, if
- * single sign-on is required, or if it makes the person an admin.
+ * Unlinks a single sign-on identity that was linked with a stolen credential. The link is instead left for the admins to
+ * judge if it is old, if single sign-on is required, or if it makes the person an admin. Otherwise an employee who is
+ * about to leave could report a theft to escape the identity provider's checks, and keep their access.
  */
 function disownIdentity({ application, state, person }: Request, stolen: readonly Credential[]): void {
   const link = deviceLinkOf(state, person.key);
@@ -235,8 +235,8 @@ function onlyChats({ state, actor }: QueryContext): boolean {
 const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made; use a device';
 
 /**
- * Previews what reporting a credential as stolen would revoke. Another person is listed once, with the ID of the
- * credential by which they joined; keeping that ID spares all their credentials.
+ * Previews what reporting a credential as stolen would revoke. Each other person who would be affected is listed once, with the ID of the
+ * credential with which they joined. Passing that ID in `keep` spares all of that person's credentials.
  */
 const madeWithDevice = query('made-with', {
   summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',

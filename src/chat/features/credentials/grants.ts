@@ -16,7 +16,10 @@ import { THEFT_MS } from '../../values/limits';
 /** How many grants are kept for one person. */
 export const MAX_GRANTS = 256;
 
-/** An `admission` restores or confirms an account. `unknown` marks somebody who was an admin when the records began. */
+/**
+ * The kinds of grant. `admission` restores or confirms an account. `unknown` marks somebody who became an admin before
+ * grants were recorded.
+ */
 const GrantKind = oneOf(['promotion', 'demotion', 'admission', 'unknown']);
 /** `by` is the ID of the credential that made the change, and `number` orders one person's grants. */
 const Grant = record({ person: PersonKey, number: count, kind: GrantKind, by: count, time: count });
@@ -41,8 +44,8 @@ export function recordGrant(state: ChatState, person: PersonKey, kind: Grant['ki
   const { time } = state;
   const earlier = grantsOf(state, person);
   const evicted = earlier.slice(0, 1 - MAX_GRANTS);
-  // If the person's list is full of recent grants, record no more. Otherwise a thief could push out the grant that
-  // reveals them.
+  // If the person's list is full of recent grants, record no more. Otherwise a thief could add grants until the one that
+  // reveals the theft is evicted.
   if (!state.isEnabled(VERSION_0_6) || evicted.some((one) => one.time >= time - THEFT_MS)) return;
   state.table(Grants).deleteAll(evicted);
   state.table(Grants).put({ person, number: (earlier.at(-1)?.number ?? 0) + 1, kind, by, time });
@@ -57,7 +60,7 @@ export function markEarlierAdmins(state: ChatState): void {
 }
 
 interface TheftScope {
-  /** The IDs of trusted credentials. They are left out with their descendants, and grants to their owners do not count. */
+  /** The IDs of trusted credentials. Neither they nor their descendants are suspected, and grants to their owners are ignored. */
   readonly kept: ReadonlySet<number | undefined>;
   /** Credentials from before `since`, and grants from before `grantsSince`, do not count. Both are in milliseconds since the epoch. */
   readonly since: number;
@@ -70,8 +73,8 @@ interface TheftScope {
  */
 export function traceTheft(state: ChatState, roots: readonly Credential[], scope: TheftScope): readonly Credential[] {
   const suspects = new Set(followTheft(state, roots, scope).map(({ id }) => id));
-  // Ignore a promotion that only undoes the thief's own demotion. It gains the thief nothing, and counting it would let
-  // them have all honest admins suspended.
+  // Ignore a promotion that only undoes a demotion by the thief. Otherwise the thief could demote and promote every
+  // honest admin, and the theft report would then suspend them all.
   const undoesOwnDemotion = (grant: Grant) => {
     const previous = state.table(Grants).get(Grants.key({ ...grant, number: grant.number - 1 }));
     const isRecent = previous?.kind === 'demotion' && previous.time >= scope.grantsSince;

@@ -60,9 +60,9 @@ export function holderOf(state: ChatState, row: Credential): PersonKey {
 }
 
 /**
- * Returns `roots` and all credentials that were created with them, oldest first. Revoked ones are included, or a thief
- * could hide their descendants by revoking one.
- * @param isKept leaves out a descendant together with its own descendants
+ * Returns `roots` and all credentials that were created with them, oldest first. Revoked credentials are included, or a
+ * thief could hide a credential by revoking the one that created it.
+ * @param isKept returns true for a descendant that is to be left out, together with its own descendants
  */
 export function withDescendants(
   state: ChatState,
@@ -79,9 +79,9 @@ export function withDescendants(
 }
 
 /**
- * Returns a test for the credentials that a theft report by `victim` may suspend. A member's report cannot suspend
- * admins, or more than their latest `MAX_INVITATIONS` invitees, or a former admin could lock out the whole team. A
- * thief of a member's device cannot have invited more people than that.
+ * Returns a predicate that selects the credentials which a theft report by `victim` may suspend. A member's report cannot
+ * suspend admins, nor more than the member's latest `MAX_INVITATIONS` invitees, which is as many as a thief of a member's
+ * device can invite. Without this limit, a former admin who had invited everybody could lock out the whole team.
  */
 function lockableBy(state: ChatState, victim: Person): (row: Credential) => boolean {
   if (needsNoAllowance(state, victim)) return () => true;
@@ -96,8 +96,8 @@ function lockableBy(state: ChatState, victim: Person): (row: Credential) => bool
 }
 
 /**
- * Groups the unrevoked credentials in `all` by the person who holds them, leaving out the victim. `first` is a person's
- * oldest one that is not a link; its ID identifies the account in lists.
+ * Groups the unrevoked credentials in `all` by the person who holds them, leaving out the victim of the theft. `first` is the person's
+ * oldest credential that is not a link. Lists of affected accounts identify each account by that credential's ID.
  */
 export function accountsIn(state: ChatState, victim: Person, all: readonly Credential[]) {
   const byHolder = new Map<PersonKey, Credential[]>();
@@ -125,7 +125,7 @@ export function recoveredWith(
   const wasRecovered = (key: PersonKey) => {
     const isFromOthers = ({ kind, parent }: Credential) =>
       kind === 'device' && state.table(Credentials).get(String(parent))?.owner !== key;
-    // The oldest credential is left out, because a newcomer's first device came from somebody else too.
+    // Skip the person's oldest credential. It too was authorized by somebody else, but through an invitation, not a recovery.
     const entry = state.everHeldBy(key).slice(1).findLast(isFromOthers);
     return entry !== undefined && entry.since >= since && ids.has(entry.parent);
   };

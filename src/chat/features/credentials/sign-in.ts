@@ -85,8 +85,8 @@ export function sendActionNotice(application: Application, maker: Credential, ki
 }
 
 /**
- * Posts a security notice, which is unread only on the older credentials other than `maker`. If there are none, the
- * notice is skipped, unless it is about an export or a sign-out.
+ * Posts a security notice about something that was done with the credential `maker`. The notice shows as unread only on the owner's other,
+ * already existing credentials. If there are none, it is not posted, unless it is about an export or a sign-out.
  */
 function sendSecurityNotice(
   application: Application,
@@ -124,7 +124,10 @@ export function labelOf(state: ChatState, { kind, name, owner }: Credential): st
   return name === '' || name === kind ? kind : `${kind} \`${name.replaceAll('`', "'")}\``;
 }
 
-/** Refuses one more credential if the person may not have it. @param promised how many devices may still join with an unused code */
+/**
+ * Refuses to add a credential if the person is not allowed another one.
+ * @param promised how many more devices may join with a one-time code that was issued but not used yet
+ */
 export function refuseDevice(
   state: ChatState,
   person: Person,
@@ -207,10 +210,7 @@ function withdrawLostRooms(application: Application, person: EditablePerson): vo
   }
 }
 
-/**
- * Revokes an old device if the account has too many. A sign-in is not refused instead, because the person may have no
- * other means of access.
- */
+/** Revokes an old device if the account has too many. Refusing the new sign-in instead could lock out a person who has no other access. */
 function makeRoomForDevice(application: Application, person: PersonKey, name: string): void {
   const { state } = application;
   const online = new Set(state.sessionsOf(person).flatMap((one) => (one.online ? [one.device] : [])));

@@ -20,8 +20,8 @@ import { refuseDevice } from './sign-in';
 const TERMINAL = { hash: textLike(CODE_HASH, 'the hash of a code'), device: textTo(MAX_TERMINAL_NAME) };
 
 /**
- * The terminal sign-ins that await approval. Each replaces its member's one-time code, and expires or is cancelled like
- * one.
+ * The terminal sign-ins that await approval. Starting such a sign-in replaces the member's one-time code for new devices,
+ * and the sign-in expires or is cancelled in the same way as that code.
  */
 export const Terminals = table('terminals', {
   row: record({ person: PersonKey, code: textTo(12), announced: optional(record(TERMINAL)), until: count }),

@@ -121,8 +121,8 @@ function hasCapacityToDelete({ state, person }: Request): boolean {
 }
 
 /**
- * Only a room's members get its events. Other readers use this query to learn that their copies of its messages may be
- * outdated.
+ * Edits and deletions are sent only to a room's members. Clients that read a room without joining it use this query to
+ * learn that their copies of its messages may be outdated.
  */
 const revisions = query('revisions', {
   summary:
@@ -198,8 +198,8 @@ export const messageChanges = feature({
       }),
       outlivesTarget: true,
     }),
-    // The summary of a thread, which a server adds to a page of the history. It replaces what the `reply` events before it added up
-    // to, because a page has only the latest of those. Never stored.
+    // A thread's summary, such as its reply count, which a server adds to a page of history. It is needed because a page includes only the
+    // latest `reply` events, and it replaces the summary that a client has computed from those. It is never stored.
     event('thread', {
       details: THREAD_SUMMARY,
       format: ({ target, count }) => `message ${target} has ${formatReplyCount(count)}`,

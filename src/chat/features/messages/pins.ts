@@ -1,8 +1,8 @@
 /**
  * Pinned messages. Any member or bot who may post in a room may pin and unpin there, and whoever may read the room may list its pins.
  *
- * The table names messages by index and holds no text. The mark on a message comes from the events `pin` and `unpin` instead, so
- * that it arrives with the history.
+ * The table refers to messages by index, and holds no text. Clients show a message as pinned based on its `pin` and
+ * `unpin` events rather than on the table, so that this information arrives with the history.
  */
 
 import { counted } from '../../../lib/format';

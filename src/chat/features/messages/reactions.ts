@@ -65,14 +65,16 @@ const reaction = event('reaction', {
 type Incomplete = { readonly incomplete?: true };
 const MISSING = 'some reactions, replies or edits may be missing';
 
-/** The history adds this event to a message if a limit or a damaged file hides events about it. */
+/**
+ * The history adds this event to a message if some of its reactions or other events cannot be read, because of a limit or a damaged file.
+ */
 const incomplete = event('incomplete', {
   format: ({ target }) => `message ${target}: ${MISSING}`,
   onTarget: (_: Incomplete): Incomplete => ({ incomplete: true }),
   badges: (message: Incomplete) => (message.incomplete ? [{ label: MISSING, title: MISSING, isOwn: false }] : []),
 });
 
-/** In a page of the history, this event stands for those that did not fit between the messages. Never stored. */
+/** In a page of history, this placeholder replaces joins and other events that did not fit between the messages. It is never stored. */
 const omitted = event('omitted', { format: () => 'some earlier joins and other events are not shown' });
 
 export const reactions = feature({

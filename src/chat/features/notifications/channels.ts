@@ -51,7 +51,7 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
   if (subscriptions.length === 0) return refuse('no-channel');
   if (presentSender(state) === '') return refuse('no-push-sender');
   if (recent.length >= TESTS_PER_HOUR) return refuse('too-many-tests', TESTS_PER_HOUR);
-  // Setting `knownTo` keeps this device's window and the usual rules from also notifying of the test's message.
+  // The test is sent to the contact methods directly. Setting `knownTo` prevents a second, ordinary notification for the test's message.
   tell(application, person, 'This is a test of your notifications.', NOTICE_SENDER_NICK, { knownTo: [actor.device] });
   const { room, index, position } = application.runs.at(-1) as EventRun;
   const results = subscriptions.map(

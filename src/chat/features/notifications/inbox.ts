@@ -18,7 +18,7 @@ import { Settings } from '../settings/settings';
 import { advanceMarker, changeMarker, markerOf, setMarker } from './read-markers';
 import { MarkedReplies, markReplyUnread, readerOf, threadsOf, unreadReplies } from './threads';
 
-/** The maximum number of messages in a person's inbox, and of those with `@channel` that a room remembers. */
+/** The maximum number of messages in a person's inbox. A room also remembers at most this many messages that mention `@channel`. */
 export const MAX_INBOX = 512;
 export const MAX_CHANNEL_MENTIONS = 128;
 /** How many read messages an inbox keeps. */
@@ -36,7 +36,7 @@ const OUTSIDE_MENTION_MS = 7 * DAY_MS;
 const Item = record({
   room: text,
   index: count,
-  /** Numbers the rows of one message. */
+  /** Distinguishes the rows of a message that has so many recipients that it is split into several rows. */
   part: count,
   position: count,
   author: count,
@@ -45,7 +45,7 @@ const Item = record({
   /** The index of the first message of the thread; 0 if the message is not a reply. */
   root: count,
   threadOnly: flag,
-  /** The numbers of the people in whose inboxes the message is. */
+  /** The numeric IDs of the people in whose inboxes the message is. */
   to: listOf(count, RECIPIENTS_PER_ROW),
   /**
    * The recipients whom an edit has added. Their read marker may already be past the message, so it stays unread until
@@ -64,7 +64,7 @@ export const Inbox = table('inbox', {
   row: Item,
   key: (item) => `${item.part} ${messageKey(item)}`,
   indexes: {
-    /** By person number, or by room key for `@channel`. */
+    /** Indexes a row by each recipient's numeric ID, or by the room's key for a mention of `@channel`. */
     recipient: ({ to, room }) => to.map((person) => person || room),
     late: ({ late }) => late,
     author: ({ author }) => author,
@@ -74,7 +74,7 @@ export const Inbox = table('inbox', {
   deleteOn: { personErased: ['author'] },
 });
 
-/** The inbox items that a person has opened, answered or reacted to. They count as read wherever the room's marker is (ADR 68). */
+/** The inbox items that a person has opened, answered or reacted to. They count as read even if they are after the read marker (ADR 68). */
 export const Settled = table('settled', {
   row: record({ room: text, index: count, person: count }),
   key: (row) => personalKey(row.person, row),
@@ -230,7 +230,7 @@ export function hasRead(state: ChatState, person: Person, message: MessageId): b
   return item ? isRead(state, person, item) : message.index <= (markerOf(state, person.key, message.room) ?? 0);
 }
 
-/** The part of a person's `UnreadSet` that comes from the inbox and the followed threads. */
+/** Returns a person's unread mentions and unread replies in followed threads, as fields of `UnreadSet`. */
 export function attentionIn(state: ChatState, person: Person, room: string) {
   const { ignored } = state.table(Settings).of(person.key);
   const threads = threadsOf(state, person.number, room);
@@ -323,7 +323,8 @@ const notifications = query('notifications', {
       .sort((a, b) => a.position - b.position);
     const read = new Set(items.filter((item) => isRead(state, person, item)));
     const unread = items.filter((item) => !read.has(item));
-    // The `@channel` messages of many rooms can be more than an inbox holds. The rest is listed once these are read.
+    // Each room keeps its own `@channel` messages, so together they can exceed the size of an inbox. The unread ones that
+    // do not fit are listed once the others have been read.
     const hidden = new Set([...[...read].slice(0, -MAX_READ), ...chooseToEvict(unread, unread.length - MAX_INBOX)]);
     return items
       .filter((item) => !hidden.has(item))

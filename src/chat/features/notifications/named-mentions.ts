@@ -21,17 +21,17 @@ const MAX_NAME_LOOKUPS = 1024;
 /** The longest simplified name. Simplifying turns one Korean syllable into as many as three letters. */
 const MAX_LETTERS = 3 * MAX_PROFILE_UNITS;
 /**
- * Matches a capitalized last word, as in `Bob van Dyke`. That word may not be a surname, so the sender is told that the
- * username `bob` was not notified.
+ * Matches a capitalized last word, as in `@Bob van Dyke`, which is taken for a surname. That guess may be wrong, so if
+ * the mention goes to somebody else, the sender is told that the user `bob` was not notified.
  */
 const SURNAME = /\s\p{Lu}\S+$/u;
 
 /**
- * Finds the mentions in a text by group name, username, display name or full name. The longest match wins, with two
- * exceptions: a username that is spelled exactly always wins, and so does one in another case, unless the sender adds a
- * surname. Otherwise somebody could name themselves "bob please", and get Bob's mentions.
- * @param sender undefined for an import, which sees everybody
- * @param missed receives each name that fits nobody or several people, with the people whom it fits
+ * Finds the mentions in a text by group name, username, display name or full name. The longest match wins, with two exceptions. A username
+ * that is spelled exactly always wins. A username typed with different capitalization also wins, unless a surname follows it. Without these
+ * exceptions, somebody could name themselves "bob please", and get the mentions meant for the user `bob`.
+ * @param sender undefined for an import, which may mention everybody
+ * @param missed receives each name that matches nobody or several people, with the people whom it matches
  */
 export function resolveMentions(
   state: ChatState,
@@ -83,8 +83,8 @@ export function resolveMentions(
       if (holder && phrase.startsWith(withName)) return mention(holder, withName);
       const isExact = holder?.nick === nick;
       const [name, people] = longestName(phrase, nick.length + Number(isExact));
-      // Only a display name, which everybody sees, may win over a username typed in another case. A full name could
-      // divert the mention unnoticed.
+      // If the text matches both a username, with different capitalization, and somebody's longer name, that name wins only if it is a
+      // display name, which everybody sees. A full name is not shown, so it could divert the mention unnoticed.
       const isShown = people.some(({ key }) => forms.get(key)?.simple[0] === simplify(name));
       if (holder && (isExact || !SURNAME.test(name) || !isShown)) {
         if (people.some((one) => one !== holder)) missed?.set(name, people);

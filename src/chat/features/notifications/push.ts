@@ -174,8 +174,8 @@ function updateContactMethod(state: ChatState, number: number, update: Update): 
 }
 
 /**
- * The people for whom a notification may have become due in the last round, found by the rows that it wrote. A person's
- * row is written when they go offline, leave a room, or send any command but a post.
+ * The people for whom a notification may have become due in the last round: those whose table rows the round has written.
+ * A person's row is written when they go offline, leave a room, or send any command other than a post.
  */
 export function touchedSubscribers(state: ChatState): readonly PersonKey[] {
   const pushes = state.table(Pushes);
@@ -425,8 +425,8 @@ function afterPush(method: ContactMethod, report: Report, time: number, maxRetry
     const retryAt = time + Math.min(maxRetryMs, FIRST_RETRY_MS * 2 ** failures);
     return { ...method, failures: failures + 1, retryAt };
   }
-  // Match by time too: the next page for an urgent message has the same position, and may have replaced the reported
-  // one while that was in flight.
+  // Match the notification by time as well as by position. All pages for one urgent message have the same position, and a
+  // newer page may have replaced the reported one while that was being sent.
   const isReported = (one: PushNotification) => !report.time || one.time === report.time;
   const isEnded = (one: PushNotification) => result === 'failed' || (ended.includes(one.position) && isReported(one));
   const notifications = method.notifications

@@ -32,7 +32,7 @@ const Thread = record({
   root: count,
   /** When the thread last got a reply or a follower, on the log's monotonic clock. */
   time: count,
-  /** The replies that are not shown in the room, from the first that a follower has not read. */
+  /** The thread's replies that are not also shown in the room, starting with the oldest one that some follower has not read. */
   replies: listOf(record({ index: count, author: count }), MAX_UNREAD_REPLIES),
 });
 type Thread = Of<typeof Thread>;
@@ -105,8 +105,8 @@ function setFollowing(state: ChatState, person: number, { room, root }: ThreadId
 }
 
 /**
- * Whether a message in an announcements room has expired without having a thread. A reply to it would then appear in
- * the room itself, where only moderators may post.
+ * Whether a message in an announcements room was deleted by retention, and has no thread in the state. A reply to such a
+ * message would appear in the room itself, where only moderators may post.
  */
 export function hasExpiredAlone(state: ChatState, { key: room, floor, options }: Room, root: number): boolean {
   if (root > floor.index || !options.includes('announcements')) return false;
@@ -144,8 +144,8 @@ export function setReader(state: ChatState, reader: Reader): void {
     const all = threadsOf(state, person);
     const unread = new Set(all.filter((one) => unreadReplies(state, one) > 0));
     const readFirst = [...all.filter((one) => !unread.has(one)), ...unread];
-    // Evict fairly by who made the person follow each thread, so that one sender cannot displace the others. Read
-    // threads count as the person's own.
+    // Evict from the threads of whoever made the person follow the most, so that one sender cannot push out everybody
+    // else's threads. Threads without unread replies are attributed to the person themselves.
     readers.deleteAll(evictFairly(readFirst, MAX_THREADS_OF_ONE / 8, (one) => (unread.has(one) ? one.by : person)));
   }
   readers.put(reader);
@@ -166,7 +166,7 @@ export function updateReplies(state: ChatState, id: ThreadId, ...added: readonly
   const first = all.findIndex(({ index, author }) =>
     slowest.some(({ person, read }) => read < index && person !== author),
   );
-  // Each write hashes the whole list, so drop read replies only once they are a quarter of it.
+  // Each write hashes the whole list, which is slow, so remove read replies only once they make up a quarter of the list.
   if (added.length === 0 && first >= 0 && first < all.length / 4) return;
   const replies = first < 0 ? [] : all.slice(Math.max(first, all.length - MAX_UNREAD_REPLIES));
   state.table(Threads).put({ ...thread, replies });

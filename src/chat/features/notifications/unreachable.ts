@@ -61,7 +61,10 @@ export function hasOpenClient(state: ChatState, { key }: Person): boolean {
     .some(({ online, device }) => online && state.credentialWithKey(device)?.kind !== 'token');
 }
 
-/** Why no push or mail would reach a person now, in whichever room; undefined if one would. @param time milliseconds since the epoch */
+/**
+ * Returns why no push notification or mail would reach a person now, regardless of the room; undefined if one would.
+ * @param time the current time, in milliseconds since the epoch
+ */
 export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, time: number): Obstacle | undefined {
   const { key } = person;
   if (person.state === 'invited') return 'not-joined';
@@ -139,7 +142,8 @@ const list = query('unreachable', {
     // Answer nothing to anonymous users, as anybody can become one, nor to a guest about people they may not know of.
     if (sender.role === 'anonymous' || !partners.every((key) => maySee(state, sender.key, key))) return [];
     const rows: Unreachable[] = [];
-    // Each person is listed once, by name if the message has it, and otherwise with the first of their groups.
+    // List each person once: without a group if the message names them directly, and otherwise under the first mentioned
+    // group that they are in.
     const meant = new Map<Person | undefined, string | undefined>();
     const mentioned = resolveMentions(state, actor, `@${nicks.join('\n@')}`).mentions.map(({ person }) => person);
     for (const number of mentioned) meant.set(state.personNumbered(number), undefined);
@@ -162,8 +166,8 @@ const list = query('unreachable', {
 });
 
 /**
- * Only admins and members see who has paused notifications. They all share one answer; a filtered answer for each guest
- * would cost a scan of all settings.
+ * Only admins and members may see who has paused notifications. The server computes that list once for all of them. Each
+ * guest would need a separately filtered list, which would cost a scan of everybody's settings.
  */
 function maySeePauses({ state, actor }: QueryContext): boolean {
   return state.roleOf(actor) === 'admin' || state.roleOf(actor) === 'member';

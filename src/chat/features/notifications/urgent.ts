@@ -80,13 +80,13 @@ export function onPosted(application: Application, senderKey: PersonKey, isUrgen
     markUrgent(application, at);
 }
 
-/** Marks a newly added message as urgent, because it has paged people. @param at its index in `application.runs` */
+/** Marks a newly added message as urgent, because it has paged people. `at` is the message's index in `application.runs`. */
 export function markUrgent({ runs }: Application, at: number): void {
   const message = runs[at] as EventRun;
   runs[at] = { ...message, details: JSON.stringify({ ...storedDetails(message), urgent: true }) };
 }
 
-/** The index of the first message of a message's thread, which may be its own. */
+/** Returns the index of the first message of this message's thread, or the message's own index if it is not a reply. */
 function threadOf(message: EventRun): number {
   return rootOf({ ...replyDetailsIn(message.details), target: message.target }) ?? message.index;
 }
@@ -193,7 +193,7 @@ function page(application: Application, row: UrgentMessage): void {
   const emptyGroups: string[] = [];
   const lists = [pageable(row.people)];
   let dueAt = now + URGENT_REPEAT_MS - ((now - postedAt) % URGENT_REPEAT_MS);
-  // The loop also visits the fallbacks that it appends, so a chain of groups escalates one after the other.
+  // The loop appends fallback groups to `groups` and visits them too, so a fallback group can in turn escalate to its own fallback.
   for (const { group: number, since, via } of groups) {
     const group = groupNumbered(state, number);
     if (!group) continue;
@@ -237,7 +237,7 @@ export function moveEscalation(application: Application, row: UrgentMessage): vo
   announce(application, moved, { state: row.state, called: row.state === 'waiting' ? row.called : undefined });
 }
 
-/** Takes one person of each list in turn, so that a large group cannot crowd out a small one. Nobody is taken twice. */
+/** Merges the lists round-robin, so that a large group cannot crowd out a small one. Each person appears only once. */
 function inTurns(lists: readonly (readonly number[])[]): readonly number[] {
   const longest = Math.max(...lists.map(({ length }) => length));
   return [...new Set(Array.from({ length: longest }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat())];
@@ -322,8 +322,8 @@ function recordAcknowledgement(application: Application, row: UrgentMessage, per
   save(application, { ...row, state: 'acknowledged' });
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
-  // Cancel this sender's held pages to the same recipients in this room: a person who acknowledges is awake, and sees
-  // the other cards there. That does not apply if a monitor acknowledges.
+  // Cancel the pages of this sender that are being held back for the same recipients in this room: the person who
+  // acknowledges is awake, and sees the other alert cards there. This does not apply if a monitoring system acknowledges.
   const cards = application.state.table(AlertCards);
   for (const card of isBot(person) ? [] : cards.find('author', row.author))
     if (card.held && card.room === row.room && pagesAll(row, card.held)) cards.put({ ...card, held: undefined });

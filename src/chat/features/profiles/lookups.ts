@@ -16,8 +16,8 @@ import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 const WHICH_ROOM = {
   room: optional(nameOrId),
   /**
-   * If set with `room`, a missing room gives no rows instead of an error. The query then fails only on a server that
-   * has not reached this log position.
+   * A log position that the server must have reached. If it is given with `room`, a room that does not exist gives no
+   * rows instead of an error, and the query fails only if the server is still behind this position.
    */
   position: optional(count),
   id: optional(count),

@@ -59,7 +59,7 @@ interface NameForms {
   readonly simple: readonly string[];
   /** The name's Unicode confusable skeletons. Two names look alike if they share one. */
   readonly skeletons: readonly string[];
-  /** The skeletons of the nicks that the name looks like. */
+  /** The confusable skeletons of the name when it is read as a nick, to detect a name that imitates somebody's nick. */
   readonly asNicks: readonly string[];
 }
 
@@ -206,7 +206,7 @@ export const PROFILE_ROW = {
   guest: flag,
   mayInvite: flag,
 };
-/** A single profile has these further fields. Lists of profiles leave them out, because a status may be long. */
+/** The row of the query for one profile, which adds the status. Lists of profiles leave that out, because a status may be long. */
 const WHOLE_ROW = { ...PROFILE_ROW, status: optional(text), statusUntil: optional(count), removed: optional(flag) };
 export type Profile = ValuesOf<typeof WHOLE_ROW>;
 
@@ -263,8 +263,9 @@ const single = query('profile', {
   row: WHOLE_ROW,
   scope: ({ state, actor }, { nick }) => {
     const found = visiblePerson(state, actor, nick);
-    // Shared answers count against nobody's query budget, so allow only two for each person: by numeric ID, and by
-    // case-folded nick.
+    // Subscribers with the same arguments and scope share one computed result, and keeping it up to date is not charged
+    // to anybody's query budget. To bound the number of such results, return a scope for only two ways of naming a
+    // person: their numeric ID and their case-folded nick.
     return found && (nick === found.number || nick === fold(found.nick)) ? found.number : undefined;
   },
   answer: ({ state, actor }, { nick }) =>

@@ -298,8 +298,9 @@ function settle(application: Application, { name, claims: [first, ...others] }: 
 }
 
 /**
- * Announces a lock event in the room where the claim `about` was made. The rooms of others in the queue get the event without the
- * reason, and only if the claimant may post there: otherwise anybody could spam them by joining and leaving the queue.
+ * Announces a lock event in the room in which the claim `about` was made. The rooms of the other people in the queue get
+ * the event too, but without the reason, and only if the claim's person may post there. Otherwise anybody could spam
+ * those rooms by joining and leaving the queue.
  */
 function announce(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
   const { state } = application;

@@ -67,7 +67,9 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   return application.enter(person, roomOfKey(state, key, name, person), author);
 }).publish('join a room; a missing one is created, unless create is false');
 
-/** The room of this person that a former name leads to. Joining by that name succeeds, so that scripts survive a rename. */
+/**
+ * Returns the room that once had this name, if the person is in it. Joining by a former name succeeds, so that scripts survive a rename.
+ */
 export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: string): Room | undefined {
   const room = state.roomNamed(name);
   if (!room || !state.people.get(person)?.rooms.has(room.key)) return undefined;
@@ -202,8 +204,8 @@ const archived = query('archived', {
 });
 
 /**
- * Finds the room that had a name at a log position, even if another room has the name now. If that other room already
- * existed then, both are returned, because a link could mean either.
+ * Finds the room that had a name at a log position, even if another room has the name now. If that other room already existed at the
+ * position, both rooms are returned, because a link to a message with this name and position could mean either.
  */
 function roomsNamedAt(state: ChatState, name: string, position: number | undefined): readonly Room[] {
   const holder = state.roomNamed(name);

@@ -20,7 +20,10 @@ export type AdminResult = string | Refusal;
 
 export const reason = withDefault(text, '');
 
-/** Declares an admin-only command that is recorded in the audit room. By convention `who` is a person's number, nick or key, `text` the reason. */
+/**
+ * Declares an admin-only command that is recorded in the audit room. By convention, the command's field `who` is a
+ * person's numeric ID, nick or key, and its field `text` is the reason.
+ */
 export function adminCommand<const Type extends string, const Described extends Fields>(
   type: Type,
   fields: Described,

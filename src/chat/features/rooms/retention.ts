@@ -12,7 +12,10 @@ import { refuse } from '../../values/refusals';
 import { retentionText } from '../../values/retention';
 import { adminCommand } from './moderation';
 
-/** Sets a room's retention; 0 leaves only the chat's. If that would delete messages, it is refused without `confirmed`. */
+/**
+ * Sets a room's retention limit. With 0, only the limit of the whole chat applies. If the new limit would delete
+ * messages, the command is refused unless `confirmed` is set.
+ */
 const retain = roomChange(
   'retain',
   { ageMs: count, confirmed: flag },

@@ -55,10 +55,7 @@ const MAX_INVITED = 500;
 const BOT_CHECK_ENTRIES = 8;
 /** The most rooms that an invitee can be in before joining the chat. It bounds the leave events when the invitation is revoked. */
 const MAX_ROOMS_OF_INVITEE = 16;
-/**
- * How many of the rooms that one member has created a person can be in, before that member can no longer add them to
- * rooms without asking.
- */
+/** Once a person is in this many rooms that one member has created, that member can no longer add them to rooms without their consent. */
 const MAX_ADDED_BY_FOUNDER = 32;
 const on = withDefault(flag, true);
 
@@ -115,8 +112,8 @@ const setRoomOption = roomChange(
 ).publish("turn an option of a room on or off; changing invite-only clears the room's open invitations");
 
 /**
- * Call before changing who may post in a room, so that their clients are told. The returned function posts a notice about the
- * bots that the change has muted.
+ * Call this before changing who may post in a room, so that the clients of the affected people are updated. Call the
+ * returned function after the change; it posts a notice about the bots that can no longer post.
  */
 function watchRoom(
   { application, state, person, author }: Request,

@@ -52,10 +52,7 @@ const COMMON_FIELDS = {
       to: textTo(5),
       /** Set if the times are in another zone than the person's. */
       timeZone: optional(TimeZone),
-      /**
-       * When the person last resumed their notifications. That ends the quiet hours for the period in which it
-       * happened.
-       */
+      /** When the person last resumed their notifications. Resuming during quiet hours suspends them until their next daily start. */
       resumedAt: optional(count),
     }),
   ),
@@ -131,7 +128,7 @@ const favourite = roomCommand('favourite', { on }, (request, { on }, room): Resu
   const { favourites } = state.table(Settings).of(person.key);
   const others = favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return refuse('own-list-full', MAX_FAVOURITES, 'favourites');
-  // Send the conversation to the person's other devices, whose lists may not include an old one.
+  // Push the conversation's sidebar row to the person's other devices, whose sidebars may not include an old conversation.
   if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
 }).publish('add a room to your favourites; on: false removes it');
