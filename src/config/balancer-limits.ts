@@ -62,7 +62,8 @@ export const RETRIES_PER_TICK = 100;
 export const FIRST_RETRY_MS = 100;
 export const LAST_RETRY_MS = 6400;
 /**
- * When a new process connects with the id of a registered server, heartbeats from the old process do not prove it alive for this
- * long: they may have been sent just before it died. If it is dead, a send to it fails within this time.
+ * When a new process connects with the ID of a registered server, the balancer must find out whether the old process is
+ * still alive. For this long, it ignores the old process's heartbeats, which may have been sent just before it died. If
+ * the old process is dead, a send to it fails within this time.
  */
 export const CLAIM_SETTLES_MS = 100;

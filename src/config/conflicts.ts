@@ -10,6 +10,7 @@ interface Entry<Value = unknown> {
 }
 
 /**
+ * Checks the servers and balancers of a configuration against each other.
  * @param config the servers and balancers, in the order of the file
  * @param isShorthand whether the file has a single `balancer` instead of the `balancers` list
  * @returns an error message for each conflict

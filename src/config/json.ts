@@ -11,7 +11,7 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 const SPACE = /[ \t\r\n]*/y;
 
-/** @param file the file's name, with which the description of a problem begins */
+/** Parses a JSON text, or describes its first syntax error. The description begins with the file's name, `file`. */
 export function parseJson(file: string, text: string): { readonly value: unknown } | { readonly problem: string } {
   try {
     new Scanner(text).document();
@@ -41,7 +41,7 @@ class Scanner {
     else if (!this.take(STRING) && !this.take(NUMBER) && !this.take(WORD)) this.fail('a value');
   }
 
-  /** The content of an object or array. @param keys the keys that the object has so far; undefined for an array */
+  /** Scans the content of an object or array. `keys` collects an object's keys to detect duplicates, and is undefined for an array. */
   private members(close: '}' | ']', depth: number, keys: Set<string> | undefined): void {
     this.at += 1;
     if (this.peek() === close) {

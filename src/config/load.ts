@@ -23,7 +23,10 @@ export const REMOVED_SETTINGS: ReadonlyMap<string, string> = new Map([
   ['people.guests', 'rename it to "anonymousUsers"'],
 ]);
 
-/** @throws ConfigError with a line for each problem: file, key, what was found, what is allowed */
+/**
+ * Reads and validates a configuration file.
+ * @throws ConfigError with one line for each problem, which gives the file, the key, the value found and the allowed values
+ */
 export function loadConfig(file: string): ClusterConfig {
   const parsed = parseJson(file, readText(file));
   if ('problem' in parsed) throw new ConfigError([parsed.problem]);

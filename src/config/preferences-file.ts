@@ -65,7 +65,7 @@ export function changePreference(
   return { ...preferences, [key]: value ?? DEFAULT_PREFERENCES[key] };
 }
 
-/** @returns an error message; '' on success */
+/** Writes these changes to the preferences file. Returns an error message, or '' on success. */
 function update(file: string, changes: object): string {
   const written = contentOf(file);
   if ('problem' in written) return written.problem;

@@ -20,7 +20,7 @@ export function showPath(path: KeyPath): string {
   return text.replace(/^\./, '') || 'the whole file';
 }
 
-/** Formats one configuration error as a line. @param where for example `cluster.json: servers[1].pub` */
+/** Formats one configuration error as a line. `where` is the file and key, such as `cluster.json: servers[1].pub`. */
 export function showProblem(where: string, found: unknown, allowed: string): string {
   return `${where}: found ${showValue(found)}, allowed: ${allowed}`;
 }
@@ -39,7 +39,7 @@ function showValue(value: unknown): string {
   return text.length <= SHOWN_CHARS ? text : `${text.slice(0, SHOWN_CHARS)}…`;
 }
 
-/** `; did you mean dataDir?` if the unknown key looks like a known one, else ''. */
+/** Returns a hint such as `; did you mean dataDir?` if the unknown key resembles a known one, and otherwise ''. */
 export function suggest(unknown: string, known: readonly string[]): string {
   const distances = known.map((key) => ({ key, distance: distanceOf(unknown.toLowerCase(), key.toLowerCase()) }));
   const [nearest] = distances.sort((a, b) => a.distance - b.distance);

@@ -9,8 +9,8 @@ export interface Preset {
   /** The parameters that ask for a refresh token, instead of the standard's `prompt=consent`. */
   readonly offline?: Readonly<Record<string, string>>;
   /**
-   * Whether requesting `offline_access` at the password login ends the browser's session, so that it takes a second
-   * redirect.
+   * Set if the provider ends its own browser session when a password login asks for `offline_access`. The gateway then
+   * redirects to the provider twice, and asks for `offline_access` only the second time.
    */
   readonly needsTwoVisits?: true;
   /**
@@ -20,8 +20,8 @@ export interface Preset {
   /** The claim that this provider uses instead of `email_verified`. */
   readonly verifiedClaim?: string;
   /**
-   * The claim that names the domain managing an account, and the domain of the provider's consumer accounts, which lack
-   * it.
+   * `claim` is the token claim that names the domain of the organization that manages an account. Consumer accounts lack
+   * that claim, and count as managed by the domain `otherwise`.
    */
   readonly manager?: { readonly claim: string; readonly otherwise: string };
   /**

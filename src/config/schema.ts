@@ -162,7 +162,7 @@ const oidc = object('an object with issuer, clientId and clientSecretFile', {
 });
 export type OidcConfig = Readonly<z.output<typeof oidc>>;
 
-/** The URL to which the identity provider redirects the browser after a sign-in. @param url the web app's URL */
+/** The URL to which the identity provider redirects the browser after a sign-in. `url` is the web app's URL. */
 export function redirectUriOf(url: string): string {
   return `${baseUrlOf(url)}sign-in/callback`;
 }
@@ -225,7 +225,7 @@ const mail = object('an object with url and from', {
 
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
-/** The schema of a section of numeric settings. @param table each setting's minimum, maximum and default */
+/** The schema of a section of numeric settings. `table` has each setting's minimum, maximum and default. */
 function section<Table extends Readonly<Record<string, Setting>>>(table: Table) {
   const numbers = Object.entries(table).map(([name, [min, max, fallback]]) => {
     return [name, wholeNumber(min, max, name.endsWith('Ms') ? ' of milliseconds' : '').default(fallback)];
@@ -325,7 +325,7 @@ export interface ClusterConfig {
   readonly mail?: ClusterFile['mail'];
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
-  /** The host name that `url` had before. Caddy keeps serving it, so that browsers can move. */
+  /** The chat's previous host name, from before `url` was changed. Caddy keeps serving it, so that browsers can migrate to the new URL. */
   readonly formerHost?: string | undefined;
   /** Where Caddy gets its certificates: `public` (the default), `local`, `own`, or the URL of an ACME directory. */
   readonly certificates?: string | undefined;

@@ -31,8 +31,8 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     answerBytesPerSec: 16 * MIB,
     answerBytesAtOnce: 2 * MIB,
     /**
-     * The budget for all queries in one tick, which takes some tens of milliseconds to spend. Further queries wait for
-     * the next tick.
+     * The budget for all queries in one tick, in the same bytes as `answerBytesPerSec`. Using it up takes some tens of
+     * milliseconds. Further queries wait for the next tick.
      */
     answerBytesPerTick: 4 * MIB,
     /** The fraction of its time that this server may spend reading files for peers that catch up by copying its data. */
@@ -70,7 +70,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),
     /** A server that is more rounds than this behind the cluster takes no clients. */
     servingLagRounds: 16 * paxos.windowRounds,
-    /** The minimum time between two purges of deleted messages from disk, milliseconds; twice that after mere edits. Each rewrites history files. */
+    /**
+     * The minimum time between two erasures of deleted data from disk, in milliseconds, because each erasure rewrites
+     * history files. It is doubled if only the old texts of edited messages are waiting.
+     */
     erasePauseMs: 20_000,
     /** Uploads are refused if they would leave fewer free bytes than this on any server's disk. The reserve is for messages. */
     freeBytes: 256 * MIB,

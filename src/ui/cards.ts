@@ -22,7 +22,7 @@ export interface AlertView {
   readonly notes: readonly string[];
 }
 
-/** @param row undefined if the room's open alerts have not arrived, or do not include this one */
+/** Returns how to display an alert's state. `row` is the card's entry in the room's open alerts, if that has been loaded. */
 export function alertView(alert: AlertStatus, row: OpenAlert | undefined, now: number): AlertView {
   const { state, severity, since, until = since, by, firing, total } = alert;
   const color = colorOfAlert(alert);

@@ -66,7 +66,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
   [/^\/keyword +\S*$/i, ({ settings }) => settings.keywords],
 ];
 
-/** Opens the menu, or selects its next candidate. @param by -1 selects the previous candidate */
+/** Opens the completion menu, or selects its next candidate. With `by` set to -1, selects the previous candidate. */
 export function complete(model: ChatModel, by: -1 | 1 = 1): Updated {
   const { menu } = model;
   if (!menu)
@@ -84,8 +84,8 @@ export function cancelCompletion(model: ChatModel): ChatModel {
 /** Searches the server's rooms when completing `/join`, which also offers rooms that the client has not seen yet. */
 function completeRoom(before: ChatModel): Updated {
   const word = lastWord(typedIn(before).before);
-  // Discard the results of a search for other text. They may contain only one of several matches, which would then be
-  // accepted at once.
+  // Discard the rooms that an earlier search found for a different text. That list may have only one of several matching
+  // rooms, and a single candidate would be accepted at once.
   const model = openMenu(word.includes(before.foundFor) ? before : { ...before, foundRooms: [] });
   const completing = model.current.draft;
   return { model: { ...model, completing }, effects: [searchRooms(word)] };

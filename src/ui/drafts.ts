@@ -127,8 +127,8 @@ export function replyDraft(text: string, target: number | undefined): string {
 }
 
 /**
- * Puts a text that was not sent back into its room or thread, below whatever the user has typed there since.
- * A draft can reply to only one message, so a second target stays in the text, where the user sees it.
+ * Puts a text that was not sent back into the draft of its room or thread, below whatever the user has typed there since. A draft can reply
+ * to only one message. If the two texts reply to different messages, the second `/reply` prefix stays in the text, where the user sees it.
  */
 export function returnToDraft(model: ChatModel, unsent: RoomDraft): ChatModel {
   if (unsent.text === '') return model;
@@ -171,9 +171,9 @@ export function leaveRoom(model: ChatModel, name: string): ChatModel {
 }
 
 /**
- * Closes a room that the user is no longer in. If they are writing in it, a placeholder stays on the screen, because the rest of
- * their line would otherwise go to the next room.
- * @param isChosen whether the placeholder stays even though they have typed nothing yet
+ * Closes a room that the user is no longer in. If they are typing in it, an empty placeholder of the room stays on the
+ * screen. Otherwise the next room would be shown, and the rest of their message would go there.
+ * @param isChosen whether to keep the placeholder even if the user has typed nothing
  */
 export function loseRoom(model: ChatModel, name: string, isChosen = false): ChatModel {
   const { current, thread } = model;

@@ -35,7 +35,7 @@ export function afterPostUpdate(room: RoomModel, event: SentEvent | AckEvent | C
   }
 }
 
-/** Removes a post's pending copy once the real message arrives. @param isOwn whether this session posted the message */
+/** Removes a post's pending copy once the real message arrives. `isOwn` says whether this session posted the message. */
 export function withoutEchoOf(
   echoes: readonly Echo[],
   { position, text }: MessageEvent,

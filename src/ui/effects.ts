@@ -40,7 +40,10 @@ type SessionEffect =
 type ViewEffect =
   /** Store a changed preference, and pass the result to `onPreferenceSet`. */
   | { readonly type: 'set-preference'; readonly key: string; readonly text: string }
-  /** Sound the bell or show a notification. `title` and `text` are single lines, and sanitized. An inbox item that is due has a `note`. */
+  /**
+   * Sound the bell or show a notification. `title` and `text` are sanitized single lines. `note` is a ready-made browser
+   * notification, which is set for an inbox item that has become due, such as a reminder.
+   */
   | {
       readonly type: 'notify';
       readonly how: Preferences['notify'];
@@ -69,8 +72,8 @@ type ViewEffect =
   | { readonly type: 'reveal'; readonly room: string; readonly index: number };
 
 /**
- * Why the model has sent a query; the answer is dispatched by it. `key` identifies a room, and `draftId` a room or the
- * open thread.
+ * Records why the model has sent a query, which decides what handles the answer. `key` identifies a room, and `draftId`
+ * identifies either a room or the open thread.
  */
 export type Purpose =
   | { readonly type: 'earlier' | 'gap'; readonly key: number }
@@ -113,19 +116,19 @@ export function andThen<Model, First, Second>(
   return { model, effects: effects.length === 0 ? updated.effects : [...updated.effects, ...effects] };
 }
 
-/** The command ID of the join of the room that is shown at the start. */
+/** The ID of the `join` command for the room that is shown at startup. */
 export const FIRST_JOIN = 'first join';
 
 export function joinFirstRoom(room: string): Effect {
   return sendCommand({ type: 'join', room }, FIRST_JOIN);
 }
 
-/** The effect that sends a command. @param id echoed in the acknowledgement or error */
+/** The effect that sends a command. Its acknowledgement or error carries the same `id`. */
 export function sendCommand(command: Command, id = ''): Effect {
   return { type: 'post', command, id };
 }
 
-/** The effect that sends a query. @param id echoed in the answer or error */
+/** The effect that sends a query. Its answer or error carries the same `id`. */
 export function sendQuery(query: Query, id = ''): Extract<Effect, { readonly type: 'query' }> {
   return { type: 'query', query, id };
 }

@@ -76,8 +76,8 @@ export function onEscalations(model: ChatModel, rows: RowsOf<'urgent-messages'>)
 }
 
 /**
- * Handles a later escalation step that pages the user. The first step is detected by its subscription row instead,
- * because that row may arrive after the event.
+ * Handles the event of an escalation step that pages the user again. The first step is not detected here, but when the
+ * urgent message appears in the subscription, because the event may arrive before the model knows of the message.
  */
 export function onStep(model: ChatModel, { room, target = 0 }: RoomEvent): ChatModel {
   return changeEscalation(model, { room, index: target }, { fetch: 'wanted' });
@@ -136,8 +136,7 @@ function noteWithoutText({ room, index }: Escalation, time: number): Note {
 }
 
 /**
- * Rings for a page, even if the user has turned notifications off, because the sender was told that they can be
- * reached.
+ * Rings for a page, even if the user has turned notifications off on this device, because the sender was told that this user is reachable.
  */
 function ring({ preferences: { notify } }: ChatModel, note: Note): Effect {
   const how = notify === 'off' ? 'bell' : notify;

@@ -73,7 +73,10 @@ export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel):
   return noEffects(model);
 }
 
-/** Fetches older messages while too few entries remain to fill the screen, because most are replies that stay in their threads. */
+/**
+ * Fetches older messages while there are too few visible entries to fill the screen. That happens if most loaded messages
+ * are thread replies, which the room does not show.
+ */
 export function fetchToFillScreen(model: ChatModel): Updated {
   const room = model.current;
   // Do not retry after a failed query, which resets `earlier`, or this would loop.

@@ -52,7 +52,7 @@ export function showFirstUnread(model: ChatModel, index: number): Updated {
   return goToIndex(changeDestination(startJump(model), { isOpening: true }), model.current.name, index);
 }
 
-/** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
+/** Jumps to a message. `typed` is the argument of `/goto`: `unread`, a log position, an index, a time or a link. */
 export function goToPlace(before: ChatModel, typed: string): Updated {
   const model = roomAsCurrent(before);
   if (typed === 'unread') return goToFirstUnread(model);
@@ -90,7 +90,7 @@ export function onJumpResponse(before: ChatModel, purpose: PurposeOf<'jump'>, ev
   return room && event.type === 'history' ? finishJump(next, room, event) : noEffects(model);
 }
 
-/** Continues a jump to a link once its room is known. @param row undefined if the user cannot read such a room */
+/** Continues a jump to a link once the link's room has been looked up. `row` is undefined if the user cannot read such a room. */
 function onLinkedRoom(before: ChatModel, linked: string, row: RowOf<'rooms'> | undefined): Updated {
   const { position = 0, from } = before.destination as Destination;
   const room = row?.name ?? linked;
@@ -120,7 +120,7 @@ function roomOfPlace({ search, current, nick, linked }: ChatModel, place: Histor
   return place.room === undefined ? (found?.room ?? current.name) : (shown?.room ?? linkedRoom(place.room, nick));
 }
 
-/** Starts a jump. @param position the log position that the user typed, if any */
+/** Starts a jump to a message. `position` is the log position that the user typed, if any. */
 function startJump(model: ChatModel, position?: number): ChatModel {
   // Stop the room from opening at its first unread message, because the jump's destination takes precedence.
   const next =
@@ -171,7 +171,7 @@ export function awaitedRoom(model: ChatModel): string | undefined {
   return !room || hasMoved || findRoom(model, room)?.key === current.key ? undefined : room;
 }
 
-/** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
+/** Shows the message with this index, and fetches it first if it is not loaded. */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
   if (!room) return noEffects(model);
@@ -208,7 +208,7 @@ function finishJump(model: ChatModel, room: RoomModel, event: HistoryEvent): Upd
   return continueWith(changeDestination(model, { remark }), name, oldestMessage);
 }
 
-/** Scrolls to a message and highlights it. @param at its offset in the timeline */
+/** Scrolls to the message at offset `at` in the room's timeline, and highlights it. */
 function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const { key, name, entries } = room;
   const entry = entries.at(at);

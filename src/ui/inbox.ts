@@ -49,7 +49,7 @@ const INBOX_INTERVAL_MS = 1000;
 export function refreshInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   const { list, time, inboxQuery } = model;
   if (list !== 'inbox') return noEffects(inboxQuery ? { ...model, inbox: undefined, inboxQuery: undefined } : model);
-  // The terminal opens the list only when the answer to `/inbox` arrives, so that answer need not be fetched again.
+  // The terminal opens the inbox only after the answer to `/inbox` has arrived. That answer is fresh, so do not fetch it again.
   const last = inboxQuery ?? { time: 0, isOutdated: cause?.type !== 'inbox', isPending: false, lastRevision: 0 };
   // Only members get a room's edits as events. For the other rooms, rows.ts subscribes to `revisions`.
   const revisions = cause?.type === 'answer' && cause.what === 'revisions' ? cause.rows : [];
@@ -63,7 +63,7 @@ export function refreshInbox(before: ChatModel, model: ChatModel, cause?: Client
 
 function outdatesInbox(before: ChatModel, model: ChatModel, cause?: ClientEvent): boolean {
   if (cause?.type === 'message') return concerns(cause);
-  // An edit may add a mention, or remove one that was read and so changes no count.
+  // Check edits separately, because an edit can add or remove a mention without changing any unread count.
   if (cause?.type === 'room-event' && cause.event === 'edit')
     return Boolean(cause.notifies || model.inbox?.some(({ message }) => message?.index === cause.target));
   const summaryOf = (one: ChatModel) =>

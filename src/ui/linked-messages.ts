@@ -92,7 +92,7 @@ function begin(model: ChatModel, one: LinkedMessage): LinkedMessage {
   return { ...one, pending: { type: 'link', query: queryOf('rooms', { room, position: link.position }) } };
 }
 
-/** Asks the first of these rooms for the index of the linked message. If there is none, the message is unavailable. */
+/** Queries the first of these rooms for the index of the linked message. If no room is left, the message is unavailable. */
 function lookIn({ time }: ChatModel, one: LinkedMessage, [room, ...rooms]: readonly string[]): LinkedMessage {
   if (!room) return { link: one.link, checkedAt: time };
   const query = { type: 'place', room, time: 0, position: one.link.position } as const;

@@ -27,7 +27,7 @@ export interface Change {
   readonly index?: number | undefined;
   /** Set if the change edits or removes message text, so that views must drop any copies that they have cached. */
   readonly removesText?: true;
-  /** @returns the same object if the message is not affected; undefined if it no longer exists */
+  /** Returns the changed message, the same object if the message is not affected, or undefined if it no longer exists. */
   apply(message: MessageEvent): MessageEvent | undefined;
   /**
    * Whether the change makes the message's reactions, pin or thread summary unknown to the client. The message is then
@@ -79,8 +79,8 @@ function erasure(rows: readonly RowOf<'erasures'>[]): Change {
 }
 
 /**
- * Whether this reply may belong to the message's thread. That is not always certain, because `replies` lists only the
- * latest ones.
+ * Whether this reply may belong to the message's thread. The client cannot always tell, because a message's `replies`
+ * lists only its latest replies.
  */
 function mayHaveReply({ index, thread, replies = [] }: MessageEvent, reply: number): boolean {
   return (
@@ -223,7 +223,7 @@ function wantedInView(room: RoomModel): readonly number[] {
   return [...wanted];
 }
 
-/** Caches a fetched message for quotations, and updates its badges. @param page empty if the query failed */
+/** Caches a fetched message so that replies can quote it, and updates its badges. `page` is empty if the query failed. */
 export function onSingleMessage(
   before: ChatModel,
   { draftId, index }: PurposeOf<'message'>,

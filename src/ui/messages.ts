@@ -217,7 +217,8 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
     if (isLoggedEntry(entry)) take(entry.position, at >= firstBelow);
     const again = isLoggedEntry(entry) && events[next]?.position === entry.position ? events[next] : undefined;
     if (again) next += 1;
-    // An `omitted` event has the position of an event that the page left out, and must not replace it.
+    // An `omitted` event is a placeholder that shares its position with a real event which the fetched page left out. It
+    // must not replace that real event if the timeline already has it.
     const isCopy = again && (again.type === 'message' || again.event !== 'omitted');
     // Prefer the fetched copy of a duplicate if it differs: it includes edits made while the user was not in the room.
     merged.push(isCopy && JSON.stringify(again) !== JSON.stringify(entry) ? again : entry);

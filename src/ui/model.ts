@@ -139,7 +139,7 @@ export interface ChatModel {
         readonly unreachable: RowsOf<'unreachable'>;
       })
     | undefined;
-  /** The notice, or the query's answer, to show when the command with this ID is acknowledged. */
+  /** What to show when the command with this ID is acknowledged: a notice with this text, or the answer to this query. */
   readonly onAck?: { readonly id: string; readonly shows: string | Query };
   /** Whether the session is being closed. */
   readonly quitting: boolean;
@@ -170,7 +170,10 @@ export interface ChatModel {
   readonly unnotified?: { readonly room: number; readonly lines: readonly string[] } | undefined;
   /** The contents of the inbox; undefined until it has been opened. */
   readonly inbox?: readonly InboxItem[] | undefined;
-  /** The latest query for the open inbox, whether anything has changed since, and the last known edit in its unjoined rooms. */
+  /**
+   * The state of the open inbox's query: when it was last sent, whether anything has changed since, and the position of
+   * the last known edit or deletion in the inbox's rooms that the user has not joined.
+   */
   readonly inboxQuery?:
     | Readonly<{ time: number; isOutdated: boolean; isPending: boolean; lastRevision: number }>
     | undefined;
@@ -309,7 +312,10 @@ export interface Search extends SearchResults {
   readonly isRequested: boolean;
   /** The IDs of the unjoined rooms that have results. Only members get a room's edits and deletions as events. */
   readonly unjoinedRooms: readonly number[];
-  /** The position of the last edit or deletion in those rooms, and the position up to which the results include such changes. */
+  /**
+   * `lastRevision` is the log position of the last edit or deletion in `unjoinedRooms`. The results reflect the edits and
+   * deletions up to the position `checkedThrough`.
+   */
   readonly lastRevision: number;
   readonly checkedThrough: number;
 }

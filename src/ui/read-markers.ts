@@ -103,7 +103,8 @@ export function markEverythingRead(before: ChatModel): Updated {
 }
 
 /**
- * Queues the current room's read marker if it has moved, and any marker that new sidebar rows show the servers to lack.
+ * Queues the current room's read marker if it has moved. When new sidebar rows arrive, also queues the marker of each
+ * room for which the servers have an older marker than this client.
  */
 export function sendReadMarkers(before: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
   const { current } = model;
@@ -128,7 +129,10 @@ export function flushReadMarkers(model: ChatModel): Updated {
   return { model: next, effects };
 }
 
-/** A mention that an edit has added to a read message needs a `read` command even if the marker does not move. */
+/**
+ * Returns a `read` command if the room has an unread mention before the read marker, which happens when an edit adds a mention to a message
+ * that was already read. The servers clear that mention only on a `read` command, although the marker does not move.
+ */
 function readMentions(room: RoomModel): readonly Effect[] {
   const isNeeded = room.unreadSet.mentions.some((index) => index <= (room.readThrough ?? 0));
   return isNeeded ? [sendCommand({ type: 'read', room: room.name, index: lastIndexOf(room) })] : [];

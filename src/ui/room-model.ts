@@ -12,7 +12,7 @@ export interface RoomModel {
   readonly key: number;
   /** The room's ID on the servers; 0 until they have sent it. */
   readonly id: number;
-  /** The ID that the room had in the client's last run. It becomes `id` if the user writes here before the servers answer. */
+  /** The ID that the room had when the client last ran. It is used as `id` if the user writes here before the servers send the ID. */
   readonly rememberedId?: number | undefined;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
@@ -54,8 +54,8 @@ export interface RoomModel {
   /** The people in the room, in the order of joining, up to `MAX_LOADED_MEMBERS`. Empty unless rows.ts has subscribed to them. */
   readonly people: readonly MemberRow[];
   /**
-   * Whether the member list has been loaded since the user was last kicked. If so, another join by the user, as after a
-   * restore, is not announced.
+   * Whether the room's member list has been loaded since the user was last kicked from it. If so, a repeated join by the
+   * user, for example after a cluster restore, is not announced.
    */
   readonly wasEntered: boolean;
   /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */

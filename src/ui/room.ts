@@ -114,7 +114,7 @@ export function isJoined({ readThrough, isKicked, preview }: RoomModel): boolean
   return readThrough !== undefined && !isKicked && !preview;
 }
 
-/** Merges a fetched page of history into the timeline. @param isEarlier whether it was fetched to extend the timeline upward */
+/** Merges a fetched page of history into the timeline. `isEarlier` says whether the page was fetched to load older messages. */
 export function afterHistory(
   room: RoomModel,
   { messages, more }: HistoryEvent,
@@ -136,7 +136,7 @@ export function afterHistory(
   return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
 
-/** The nicks that should get distinct colours, in the order in which colours are assigned. @param ownNick the user's nick */
+/** The nicks that should get distinct colours, in the order in which colours are assigned. `ownNick` is the user's nick. */
 export function nicksOf({ name, people }: RoomModel, ownNick: string): readonly string[] {
   return isConversation(name)
     ? [ownNick, ...nicksIn(name)].sort()
@@ -178,7 +178,7 @@ export function hasUnloadedMembers({ people }: RoomModel): boolean {
   return people.length >= MAX_LOADED_MEMBERS;
 }
 
-/** The number of members, such as `12` or `1000+`. @param shown how many of them to leave out */
+/** Formats the number of the room's members, such as `12` or `1000+`, not counting the `shown` ones that a view already lists. */
 export function formatMemberCount(room: RoomModel, shown = 0): string {
   return `${room.people.length - shown}${hasUnloadedMembers(room) ? '+' : ''}`;
 }

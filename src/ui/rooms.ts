@@ -100,7 +100,10 @@ export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomM
   }, model);
 }
 
-/** Undoes `threadAsCurrent`, for a change that is about the room even if it was requested in the thread. */
+/**
+ * Makes the room `current` again after `threadAsCurrent` has put the open thread in its place. Use it for a change that
+ * affects the room even if the user requested it in the thread.
+ */
 export function roomAsCurrent(model: ChatModel): ChatModel {
   const { roomOfThread: room, rooms, current } = model;
   if (!room) return model;
@@ -216,7 +219,9 @@ export function showRoom(model: ChatModel, which: number | string): ChatModel {
   return { ...left, current: room, previous: key };
 }
 
-/** Shows the room that the user has chosen without waiting for the servers, so that their next line cannot go to another one. */
+/**
+ * Shows the room that the user has chosen at once, without waiting for the servers, so that their next message cannot go to another room.
+ */
 export function chooseRoom(model: ChatModel, name: string): ChatModel {
   const isPlaceholder = !isConversation(name);
   const open = findRoom(model, name) ? model : changeRoom(model, name, (room) => ({ ...room, isPlaceholder }));

@@ -101,8 +101,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
     case 'paused':
       return { ...model, paused: new Set(event.rows.map(({ person }) => person)) };
     case 'names':
-      // Ignore an uncapped member list, to which a dialog has subscribed, and the list of a room that the user was
-      // kicked from.
+      // Ignore a complete member list, which only a dialog subscribes to; the model keeps the list that is limited in
+      // size (`capped`). Also ignore the list of a room that the user was kicked from.
       if (!event.args.capped || requestedRoom(model, event.args.room)?.isKicked) return model;
       return inRoom(event.args.room, { people: event.rows, wasEntered: true });
     case 'pins':

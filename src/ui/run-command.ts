@@ -196,7 +196,7 @@ function warnIfOffline({ model, effects }: Updated, typed: string): ChatModel {
   return notice(model, `${command} will run when you are reconnected`);
 }
 
-/** Executes a parsed action. @param typed the input that the action was parsed from */
+/** Executes a parsed action. `typed` is the input that the action was parsed from. */
 export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   const { current, person } = model;
   const action = withTargetMessage(withStatusEnd(requested, model.time), typed, () => ({
@@ -448,7 +448,7 @@ export function quit(model: ChatModel): Updated {
   return { model: { ...model, quitting: true }, effects: [{ type: 'close' }] };
 }
 
-/** Posts failed posts of this room again. @param which `all`, a number counted from the last one, or '' for the last one */
+/** Posts this room's failed posts again. `which` is `all`, a number n for the nth from the end, or '' for the last one. */
 function retry(model: ChatModel, which: string): Updated {
   const room = model.current;
   const chosen = choose(room.failed, which);
@@ -461,7 +461,7 @@ function retry(model: ChatModel, which: string): Updated {
   }, without);
 }
 
-/** `/cancel`: cancels uploads or, if there are none, this room's unsent posts. @param which '', `all` or a number */
+/** `/cancel`: cancels uploads or, if there are none, this room's unsent posts. `which` selects among them, as in `choose`. */
 function cancel(model: ChatModel, which: string): Updated {
   const { echoes } = model.current;
   const queued: readonly { readonly id: string }[] =
@@ -562,7 +562,7 @@ function toggleFold(model: ChatModel, requested: number): ChatModel {
   }));
 }
 
-/** Opens a link. @param back counts links backwards, from 1, starting at the selected message or at the end of the room */
+/** Opens a link in the room: the `back`th one, counted backwards from the selected message or else from the end of the room. */
 function openLink(model: ChatModel, back: number): Updated {
   const { entries, highlighted = 0 } = model.current;
   let left = back;

@@ -15,7 +15,10 @@ export function isPost(item: Item): item is Post {
   return !('type' in item) || (item.type !== 'notice' && item.type !== 'room-event');
 }
 
-/** Whether `item` belongs to the run of the one before it. A view may end a run sooner. @param now the time of unconfirmed posts */
+/**
+ * Whether `item` shares the heading (author and time) of the item `before` it. A view may start a new heading sooner.
+ * @param now the time to assume for unconfirmed posts, which have none yet
+ */
 export function continuesRun(before: Item, item: Item, now: number, profiles?: ProfileLookup, pauseMs = RUN_PAUSE_MS) {
   if (!isPost(before) || !isPost(item)) return false;
   const timeOf = (one: Post) => ('time' in one ? one.time : now);

@@ -49,7 +49,10 @@ export function refreshSearch(model: ChatModel): Updated {
   return requestPage(model, { ...search, before: newest.position + 1, checkedThrough: search.lastRevision });
 }
 
-/** Updates the search results from unjoined rooms. Removes expired ones, and those of rooms that the server no longer reports. */
+/**
+ * Applies the answer of the query `revisions` to the search results from rooms that the user has not joined. It removes
+ * the results that retention has deleted, and those from rooms that the answer no longer lists.
+ */
 export function onRevisions(model: ChatModel, { args, rows }: AnswerEvent<'revisions'>): ChatModel {
   const { search } = model;
   if (!search) return model;

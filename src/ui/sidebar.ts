@@ -112,12 +112,12 @@ function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: V
     sentMarker: row.read,
     isKeptUnread: room.isKeptUnread || (wasMarkedUnread && isShown),
     opensAtUnread: room.opensAtUnread || isNew,
-    // The divider of the room on screen stays when its messages have been read.
+    // In the room on screen, keep the "new messages" divider even after the messages below it have been read.
     divider: hasUnread(room) ? (hasMoved ? room.readThrough : before.divider) : isShown ? before.divider : undefined,
   };
 }
 
-/** Removes the events that retention has deleted together with the messages up to `floor`. */
+/** Removes from the timeline the messages up to index `floor`, which retention has deleted, and the events between them. */
 export function aboveFloor(room: RoomModel, floor: number): RoomModel {
   if (floor <= (room.row?.floor ?? 0)) return room;
   const oldest = firstLoggedEntry(room.entries);

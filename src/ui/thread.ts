@@ -218,10 +218,10 @@ function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel,
 }
 
 function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, part: ThreadPart): Updated {
-  // The message that was opened was not loaded, and has turned out to be a reply.
+  // The user opened the thread of a message that was not loaded, and it has turned out to be a reply. Open its root's thread instead.
   if (page.root !== before.root) return openAt(closeThread(model), page.root, before.root);
   const isEnd = part !== 'earlier' && !page.moreAfter;
-  // Replies that arrived while the server read the page are only in the room's timeline.
+  // Add the replies that arrived while the server was reading this page. So far, they are only in the room's timeline.
   const newer = isEnd
     ? messagesIn(model.current.entries).filter(({ index }) => index > (page.messages.at(-1)?.index ?? 0))
     : [];
@@ -309,8 +309,8 @@ export function showHeadlessThreads(before: ChatModel, model: ChatModel, cause?:
 }
 
 /**
- * Whether the change only appended a message that cannot affect `showHeadlessThreads`: its thread has a visible first
- * message, and it evicted no reply that stands in for one.
+ * Whether `showHeadlessThreads` can be skipped, because the change only appended an ordinary message. That means that the message is not a
+ * reply in a thread with a hidden or expired first message, and that appending it did not evict a reply which represents such a thread.
  */
 function isOrdinaryAppend({ entries }: RoomModel, { current, settings }: ChatModel, cause?: ClientEvent): boolean {
   if (cause?.type !== 'message' || messageAt(current, cause.index) !== current.entries.at(-1)) return false;

@@ -39,7 +39,7 @@ export function advanceRead(room: RoomModel, index: number): RoomModel {
   return { ...room, readThrough: index, unreadSet: { ...room.unreadSet, ranges, mentions } };
 }
 
-/** Recomputes which of `messages` are unread. @param messages defaults to the loaded messages after the read position */
+/** Recomputes which of `messages` are unread. By default, these are the loaded messages after the read position. */
 export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonly MessageEvent[]): RoomModel {
   const { readThrough, row } = room;
   if (readThrough === undefined || room.awaitsMarker) return room;
@@ -61,7 +61,7 @@ export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonl
   return { ...room, unreadSet: { ...room.unreadSet, ranges, mentions, uncounted }, countedThrough, divider };
 }
 
-/** Counts a message that was just added to the timeline. @param isSeen whether the user sees it arrive */
+/** Updates the unread counts for a message that was just added to the timeline. `isSeen` says whether the user sees it arrive. */
 export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Viewer, isSeen: boolean): RoomModel {
   const { index, earlier } = event;
   // Without a read position, everything before the room's first live message counts as read.
@@ -72,7 +72,10 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   return hasUnread(next) && !hasUnread(room) && !earlier ? { ...next, opensAtUnread: true } : next;
 }
 
-/** Whether to draw the "new messages" divider above entry `at`: true for the first message after it that counts as unread. */
+/**
+ * Whether to draw the "new messages" divider above the entry at offset `at`: true for the first message after the
+ * divider's index that can count as unread.
+ */
 export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewer: Viewer): boolean {
   const entry = entries.at(at);
   if (divider === undefined || entry?.type !== 'message' || entry.index <= divider) return false;
@@ -81,7 +84,7 @@ export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewe
   return countsAsUnread(entry, viewer) && (entries.findLast(isOldOrUnread, at)?.index ?? 0) <= divider;
 }
 
-/** The index of the first unread message, or else of the first after the divider that was unread. */
+/** The index of the first unread message. If everything has been read, the index of the first message below the "new messages" divider. */
 export function firstUnreadOf(room: RoomModel, viewer: Viewer): number {
   return room.unreadSet.ranges[0] ?? loadedThrough(room, room.divider ?? 0, (one) => !countsAsUnread(one, viewer)) + 1;
 }

@@ -208,7 +208,7 @@ export class Rooms {
     }
   }
 
-  /** Emits an event, or buffers it behind earlier ones. @param wanted how many messages of history to fetch and emit first */
+  /** Emits an event, or buffers it behind earlier ones. `wanted` is how many messages of history to fetch and emit before the event. */
   private showInOrder(event: WireEvent | SyntheticJoin, wanted: number): void {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
     const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
@@ -269,7 +269,8 @@ export class Rooms {
   private historyToFetch({ kind, room, roomId = 0, index }: WireEvent | SyntheticJoin): number {
     const unseen = Math.max(0, index - (this.shown.get(roomId) ?? 0));
     const max = this.rejoining.has(room) ? MAX_PAGE_MESSAGES : this.options.history;
-    // A room rejoined after a cluster restore gets a full page of history. Only a join read from the log ends that special case.
+    // A room that is rejoined after a cluster restore gets a full page of history. That applies until the user's join has
+    // been read from the log, so a synthetic join does not clear the entry in `rejoining`.
     if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, max);
   }
@@ -300,8 +301,8 @@ export class Rooms {
     if (event.kind === 'entry') return this.showSyntheticJoin(event);
     const shown = this.options.isOnSharedConnection ? getOrInsert(sharedEvents, event, eventOf) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
-    // Only a message or a join proves that the earlier messages were shown. A replay can contain other events of a room
-    // that the user has since left, but omits its messages.
+    // Record how far the room was shown only for a message or a join, which prove that the earlier messages were shown too. Other events do
+    // not prove that: for a room that the user has since left, a replay can contain such events but omits the messages.
     const isProof = shown.type === 'message' || event.kind === 'join';
     // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
     if (isProof && !isConversation(event.room)) this.shown.set(event.roomId ?? 0, event.index);

@@ -58,8 +58,8 @@ export class RowStore {
   }
 
   /**
-   * Marks the subscriptions that must be sent to a new server, which knows only the standard ones and assumes that the
-   * client has their default rows.
+   * Marks the subscriptions that must be sent to a new server. A new server knows only the subscriptions that every
+   * session has (`OWN_SETTINGS`), and assumes that the client still has their default rows.
    */
   onOpening(): void {
     for (const [key, { digest }] of this.entries) if (digest !== STANDARD.get(key)?.digest) this.unsynced.add(key);

@@ -47,8 +47,8 @@ export const SavedSession = checked(
     /** All commands above `settled`, in order. */
     commands: listOf(SavedCommand, MAX_LISTED_COMMANDS),
     /**
-     * Commands that a previous session sent and may have committed. `seq`: the sequence number in that session; `at`: in this
-     * one.
+     * The commands that a previous session sent, and that may have been committed. `seq` is a command's sequence number
+     * in that previous session, and `at` is its sequence number in the current one.
      */
     earlier: listOf(record({ at: count, session: SessionId, seq: count }), MAX_LISTED_COMMANDS),
   }),

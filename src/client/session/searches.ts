@@ -39,7 +39,8 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
       out.emit({ ...found, messages, before, ...(indexed < 100 && { indexed }), ...idOf(options.origin) });
     });
   };
-  // Only the first page waits for the user's earlier commands (up to sequence number `after`), as they may be renumbered later.
+  // Only the request for the first page waits for the user's earlier commands, up to sequence number `after`. The
+  // commands may be renumbered before the next page, which would make that number wrong.
   const queryBefore = (before: number, after = 0) =>
     queries.sendQuery(
       { type: 'search', ...query, before, limit: limit - messages.length },

@@ -418,8 +418,8 @@ export class ClientSession {
   }
 
   /**
-   * Reports a stall if the session has waited too long for the cluster. Answered pings do not count as progress,
-   * because they are small and only reach the balancer.
+   * Reports a stall if the session has waited too long for the cluster. Answered pings do not count as progress: they are
+   * small, and the balancer answers them itself, so they can succeed while commands get nowhere.
    */
   private watchProgress(listening: boolean): void {
     const isWaiting = !this.options.withoutSession && (this.outstanding.size > 0 || !this.reader.live);
@@ -460,7 +460,7 @@ export class ClientSession {
 
   // ---- The connection ---------------------------------------------------------------------------------------------
 
-  /** @param message the payload of a `data` frame */
+  /** Handles a frame from the balancer. For a `data` frame, `message` is the server's message that it carries. */
   onFrame(frame: ToClientFrame, message: ServerMessage | undefined, nowMs: number): Effects {
     this.nowMs = nowMs;
     if (this.ended) return [];
@@ -545,7 +545,7 @@ export class ClientSession {
     this.reader.pause();
   }
 
-  /** @param balancerGoneMs when the connection to the balancer was lost; undefined if only the server was lost */
+  /** Called when the session loses its server. `balancerGoneMs` is when the balancer was lost too; undefined if it is still connected. */
   private onServerLost(balancerGoneMs?: number): void {
     this.outages.onLost(this.servedBy, this.nowMs, balancerGoneMs);
     this.servedBy = 0;
@@ -649,7 +649,8 @@ export class ClientSession {
       return this.out.emitStatus('waiting', this.server, this.proofError);
     }
     if (!isGone) return this.fail(code, message);
-    // The server may report the end of a session twice. The second report must not replace the new, unopened session too.
+    // The server may report twice that a session has ended. Ignore the second report, or it would also replace the new
+    // session, which has not been opened yet.
     const { isOpened, logId } = this.identity;
     if (isOpened || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
   }
@@ -661,7 +662,7 @@ export class ClientSession {
     this.open();
   }
 
-  /** Starts a new session, because this one has ended or another client uses it. @param code the error code with the reason */
+  /** Starts a new session, because this one has ended or another client uses it. `code` is the error code that gives the reason. */
   private replaceSession(code: string, message: string): void {
     const { identity, posts } = this;
     const sameLog = !isOtherLog(code);
@@ -693,7 +694,7 @@ export class ClientSession {
     this.end(EXIT.failure);
   }
 
-  /** @param status the exit status. 0 (a normal end) becomes `EXIT.unconfirmed` if posts are left without an outcome */
+  /** Ends the session with an exit status. The status 0, for a normal end, becomes `EXIT.unconfirmed` if posts have no outcome yet. */
   private end(status: number): void {
     this.stage = 'ended';
     this.saver?.finish(this.nowMs);

@@ -32,7 +32,9 @@ export class Sidebar {
     return this.stale.size === 0;
   }
 
-  /** Fetches all pages. @param then receives the rooms in the order of joining, then the conversations, the latest first */
+  /**
+   * Fetches all pages of the sidebar, and passes the rows to `then`: rooms in the order of joining, then conversations, the latest first.
+   */
   fetch({ watch = false, ...which }: Omit<SidebarQuery, 'type'>, options: QueryOptions, then: OnRows): void {
     const all: SidebarRow[] = [];
     const isDirect = (row: SidebarRow) => Number(isConversation(row.room));
@@ -46,7 +48,7 @@ export class Sidebar {
     fetchFrom(0, options.after);
   }
 
-  /** Fetches a room's row, or all rows, and subscribes to changes. @param after as in `QueryOptions` */
+  /** Fetches a room's row, or all rows, and subscribes to changes. The query waits for the outcome of the command number `after`. */
   watch(room: WhichRoom | undefined, after: number): void {
     this.rate ??= new TokenBucket(FETCHES_PER_SECOND, FETCHES_AT_ONCE, this.session.nowMs());
     this.onChanged(room, after);

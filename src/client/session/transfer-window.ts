@@ -26,7 +26,10 @@ export class TransferWindow {
     return Math.floor(this.parts);
   }
 
-  /** Over one round trip, this scales the window by the ratio of the allowed time to the time taken, and at most doubles it. */
+  /**
+   * Adjusts the window after a part was answered. Over one round trip, the adjustments scale the window by the ratio of the target response
+   * time (the quickest so far plus `QUEUE_MS`) to the measured one. The window at most doubles in that time.
+   */
   onAnswer(tookMs: number): void {
     this.quickestMs = Math.min(this.quickestMs, tookMs);
     // Answers arrive in bursts, so estimate the queueing delay from the quickest recent answer, as LEDBAT does (RFC

@@ -68,7 +68,8 @@ interface Upload {
 }
 
 /**
- * The bounds on the number of chunks in flight. A server drops a session's requests beyond `server.queriesOfClient`.
+ * The minimum and maximum number of chunks in flight. The maximum must not exceed `server.queriesOfClient`, because a
+ * server drops a session's requests beyond that limit.
  */
 const MIN_CHUNKS = 3;
 export const MAX_CHUNKS = 16;
@@ -120,7 +121,7 @@ export class Transfers {
     return true;
   }
 
-  /** Streams the bytes in [from, to). @throws TransferError */
+  /** Streams the bytes of a file in the range [from, to). Throws a `TransferError` if the download fails. */
   download(file: string, from: number, to: number): AsyncGenerator<Uint8Array> {
     const read = async (offset: number, length: number) => {
       this.reads += 1;
@@ -186,7 +187,8 @@ export class Transfers {
       }
       const [first] = open as [(typeof open)[number]];
       let { chunks } = await first.answer;
-      // The reply does not count this chunk as stored, perhaps because an earlier one was lost. The later ones were then refused too.
+      // The server has not stored this chunk, perhaps because an earlier chunk was lost. It has then refused the later
+      // chunks in flight too.
       if (chunks <= stored) {
         await Promise.all(open.map(({ answer }) => answer));
         for (const [at, one] of open.entries()) one.answer = send(stored + at + 1, one.bytes);
@@ -223,7 +225,7 @@ export class Transfers {
     return this.await((id) => this.client.post(command, id));
   }
 
-  /** @throws TransferError */
+  /** Sends a query and resolves with its answer. Rejects with a `TransferError` if the query fails. */
   sendQuery<Type>(query: SingleQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
     return this.await((id) => this.client.sendQuery(query, (answer) => this.replies.settle(id, answer)));
   }

@@ -36,7 +36,8 @@ export function isInStep({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * @param voting how many of `all` servers are up and vote
+ * Returns phrases that say whether posting works, and how many more servers may fail.
+ * @param voting how many of the `all` servers are up and can vote
  * @param leader the leader's ID; 0 if there is none
  */
 export function healthFacts(voting: number, all: number, leader: number): readonly string[] {

@@ -10,6 +10,7 @@ export function isCorrection(typed: string): boolean {
 }
 
 /**
+ * Converts the shorthand `s/old/new/` to an edit of the user's last message.
  * @param lastOwn finds the user's last message in the room
  * @returns the edit command; undefined if the text is not a correction that applies to that message
  */

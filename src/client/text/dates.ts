@@ -10,7 +10,7 @@ const MONTHS = [
   ...['July', 'August', 'September', 'October', 'November', 'December'],
 ];
 
-/** @param time,other milliseconds since the epoch */
+/** Whether two times, in milliseconds since the epoch, are on the same day in the reader's time zone. */
 export function isSameDay(time: number, other: number): boolean {
   return dateOf(time) === dateOf(other);
 }

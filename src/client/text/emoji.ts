@@ -15,7 +15,7 @@ export function withEmoji(text: string): string {
   return mapProse(text, (prose) => prose.replace(SHORT_NAMES, emojiOf));
 }
 
-/** Converts short names to emoji. @param names a string of only short names, such as `:tada::clap::skin-tone-3:` */
+/** Converts a string that consists only of short names, such as `:tada::clap::skin-tone-3:`, to emoji. */
 export function emojiOf(names: string): string {
   return names.replace(SHORT_NAME, (_, name: string, first?: string, second = first) => {
     const emoji = byName().get(name) ?? `:${name}:`;

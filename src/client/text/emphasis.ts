@@ -38,15 +38,15 @@ const COMMAND_PARTS = [
   / && |; do |\| (?:grep|xargs) /,
 ];
 
-/** Whether `*word*` and `_word_` in this line are more likely a wildcard and a name than emphasis. */
+/** Whether a line looks like a shell command or code. There, `*word*` is probably a wildcard and `_word_` an identifier, not emphasis. */
 export function isLikeCommand(line: string): boolean {
   const prose = withoutCode(line);
   return COMMAND_PARTS.some((part) => part.test(prose));
 }
 
 /**
- * Whether the run of `length` equal marks at offset `at` of a line may open or close emphasis.
- * @param isCommand see `isLikeCommand`
+ * Whether the `length` identical marks, such as `**`, at offset `at` of a line may open or close emphasis.
+ * @param isCommand whether the line looks like a shell command or code (`isLikeCommand`)
  */
 export function rolesOfMarks(line: string, at: number, length: number, isCommand: boolean) {
   const matches = (test: RegExp) => {

@@ -32,7 +32,7 @@ import { folded } from './folding';
 import { badgesFor, type Ignored, ignoresAllIn, isIgnored, withoutIgnored } from './relevance';
 import { sanitizeLine, sanitizeWithTabs } from './sanitize';
 
-/** The longest quotation, in UTF-16 units. */
+/** The maximum length of the excerpt with which a reply quotes its parent message, in UTF-16 units. */
 const QUOTED_UNITS = 60;
 /** The length of a search result's excerpt, in UTF-16 units. */
 const EXCERPT_UNITS = 240;
@@ -55,7 +55,10 @@ export function outageText({ reason, from, afterMs, lost, resent, doubled }: Out
   return `reconnected after ${(afterMs / 1000).toFixed(2)} s (${why}); ${[losses, ...again].join(', ')}`;
 }
 
-/** Formats a message or event with its time, on one line unless it has a code block. @param answered a reply's parent, if known */
+/**
+ * Formats a message or event with its time, on one line unless it has a code block.
+ * @param answered the message that a reply answers, if it is known
+ */
 export function logLine(event: MessageEvent | RoomEvent, ignored: Ignored = [], answered?: MessageEvent): string {
   if (event.type === 'message')
     return messageLine(event, ignored, answered, hasCodeBlock(event.text) ? withMargin : sanitizeLine);
@@ -97,9 +100,9 @@ export function botMark({ bot }: Pick<MessageEvent, 'bot'>): string {
 export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
   const { edited, deleted, file } = message;
   if (deleted) return '(deleted)';
-  // An IRC client posts a file as a link, which is replaced here by the reader's personal link. Only a whole word is
-  // replaced; otherwise the author could embed the reader's ticket in a link to another host. Only a space or a line
-  // break ends a word, because a client may drop other white space.
+  // An IRC client posts a file as a plain link. Replace it with the reader's personal link, which includes their access
+  // ticket. Replace only a whole word, or the author could embed the file's URL in a link to another host, and so steal
+  // the reader's ticket. Only a space or a line break ends a word here, because a client may drop other white space.
   const url = file?.url ?? '';
   const plain = file?.url?.split('?')[0];
   const text = url ? message.text.replace(/[^ \n]+/g, (word) => (word === plain ? url : word)) : message.text;
@@ -131,7 +134,7 @@ export function threadLines({ room, messages, more }: ThreadEvent, ignored: Igno
   return [sanitizeLine(head), ...rows];
 }
 
-/** Formats a message of a list, with its index and date. @param note precedes the text */
+/** Formats a message in a list, with its index and date. `note` is a label that is put before the message's text. */
 function listedLine(message: MessageEvent, note = ''): string {
   const { index, time, nick, nickNow = nick } = message;
   const short = folded(message.text);
@@ -184,7 +187,7 @@ export function missingText({ room, after, before, missing }: DiscontinuityEvent
   return `${counted(missing, 'message')} of ${roomLabel(room)} ${are} missing ${where}: the servers have ${them}, but did not deliver ${them}`;
 }
 
-/** The heading of search results: their count, and what was not searched. @param shown the count without ignored authors */
+/** Returns the heading of search results: their count, and what was not searched. `shown` is the count without ignored authors. */
 export function formatFound({ room, text, messages, before, indexed }: SearchResults, shown: number): string {
   const mayBeMore = before > 0;
   const count = shown === 0 ? 'No results' : mayBeMore ? `${shown}+ results` : counted(shown, 'result');
@@ -212,7 +215,7 @@ export function foundParts(message: ListedMessage, unitsBefore = EXCERPT_BEFORE)
   return parts.map((part) => sanitizeLine(part.toWellFormed().replace(/\s+/g, ' ')));
 }
 
-/** Formats a search result with its date. @param mark highlights a match */
+/** Formats a search result with its date. The function `mark` highlights each match in the text. */
 export function foundLine(message: FoundMessage, mark = (match: string) => `«${match}»`): string {
   const text = foundParts(message).map((part, at) => (at % 2 === 1 ? mark(part) : part));
   return `${dateTimeOf(message.time)} ${whereOf(message)} <${sanitizeLine(message.nickNow ?? message.nick)}${botMark(message)}> ${text.join('')}`;
@@ -228,7 +231,7 @@ export function foundLines(found: FoundEvent, ignored: Ignored): readonly string
   ];
 }
 
-/** Formats a file's name and size. @param text the message's text; the name is omitted if it is the same */
+/** Formats a file's name and size. The name is omitted if it equals `text`, the text of the file's message. */
 function formatFile({ name, bytes }: Attachment, text = ''): string {
   return `${name === text ? '' : `${name}, `}${formatBytes(bytes)}`;
 }

@@ -27,8 +27,8 @@ export function linkTo(room: string, position: number, nick = ''): string {
 }
 
 /**
- * Reduces a link into this chat's web app to its `synod://` part. Other addresses stay as they are.
- * @param chatUrls empty for a chat without a URL, whose web app is on some port of this machine
+ * If an address is a link into this chat's web app, returns its `synod://` part. Other addresses are returned unchanged.
+ * @param chatUrls returns the chat's URLs. If the chat has none, a link to any port of this machine counts as a link to its web app
  */
 export function withoutChatUrl(address: string, chatUrls: () => readonly string[]): string {
   const [, url = '', place] = /^([^#]+)#(synod:\/\/.*)/.exec(address) ?? [];
@@ -51,7 +51,7 @@ export function linkedRoom(room: string, nick: string): string | undefined {
   return ownAt < 0 ? undefined : conversationName(people.filter((_, at) => at !== ownAt));
 }
 
-/** Parses a `/goto` argument. @param now milliseconds since the epoch @returns undefined if the text is invalid */
+/** Parses the argument of `/goto`, or returns undefined if it is invalid. `now` is in milliseconds since the epoch. */
 export function parsePlace(text: string, now: number): HistoryLocation | undefined {
   if (text.startsWith('synod://')) return parseLink(text);
   const line = /^(#?)(\d{1,15})$/.exec(text);
@@ -72,7 +72,7 @@ export function placeProblem(text: string): string {
   return `${quoted} is not a message or a time to go to: use a position (1042), a message (#12), 14:05, today, yesterday, 2026-11-24, or a synod:// link`;
 }
 
-/** @returns undefined if it is not a link */
+/** Parses a `synod://` link to a message. Returns undefined if the text is not such a link. */
 export function parseLink(text: string): Link | undefined {
   const [, encoded = '', position = '0'] = /^synod:\/\/([^/\s]+)\/(\d{1,15})$/.exec(text) ?? [];
   const room = attempt(() => decodeURIComponent(encoded));

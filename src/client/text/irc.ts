@@ -18,7 +18,7 @@ const STYLES: readonly (readonly [RegExp, string])[] = [
 ];
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
 
-/** Parses the text of a PRIVMSG or NOTICE. @returns `ctcp` for any CTCP message but ACTION; those are not posted */
+/** Parses the text of an IRC PRIVMSG or NOTICE. Returns `ctcp` for any CTCP message other than ACTION (`/me`); those are not posted. */
 export function readText(
   text: string,
   kind: Exclude<MessageKind, 'action'>,

@@ -17,11 +17,11 @@ export interface Span {
   readonly italic?: boolean;
   readonly strike?: boolean;
   readonly code?: boolean;
-  /** Set if the span is a mention: the number of the person, or 0 for `@channel`, `@here` and a group. */
+  /** Set if the span is a mention: the numeric ID of the mentioned person, or 0 for `@channel`, `@here` and a group. */
   readonly mention?: number;
-  /** The number of the group that the span mentions. */
+  /** The numeric ID of the group that the span mentions. */
   readonly group?: number;
-  /** The link's target. It always has a scheme that is safe to open. Its host is drawn after the label, which may be empty. */
+  /** The link's target URL, whose scheme is always safe to open. Clients show the URL's host after the link's label, which may be empty. */
   readonly href?: string | undefined;
 }
 
@@ -52,20 +52,23 @@ type Token = ReturnType<Parser['parse']>[number];
 type Parser = InstanceType<typeof MarkdownIt>;
 
 /**
- * The parser drops content that is nested deeper than this, so such a text is parsed again without quotations and
- * lists.
+ * The maximum nesting depth of block quotes (`>`) and lists. markdown-it silently drops content that is nested deeper, so
+ * such a text is parsed again with block quotes and lists turned off.
  */
 const MAX_DEPTH = 12;
-/** Bounds parsing time: a text over this many UTF-16 units gets no quotations, lists or headings, and other formatting stops there. */
+/**
+ * Bounds the parsing time. In a message longer than this many UTF-16 units, block quotes (`>`), lists and headings are
+ * not recognized at all, and other formatting, such as bold text, is recognized only up to this length.
+ */
 const MAX_RICH_UNITS = 16_384;
 /** A quick test that lets most messages, which contain no Markdown, skip the parser. */
 const MAY_BE_MARKED = /[*_`[|]|~~|^[ \t]*(?:[>#-]|\d+[.)])/m;
 /**
- * Patterns of lines that indicate pasted code or logs. In such a text, `>`, `-` and `*` do not start quotations or
- * lists.
+ * Patterns of lines that indicate pasted code or logs. In a message with such a line, `>` does not start a block quote,
+ * and `-` and `*` do not start a list.
  */
 const PASTED_LINES = [
-  // Comparisons, faces, prompts and redirections: `>= 5`, `>_<`, `>>> a`, `>/dev/null`.
+  // Comparisons, emoticons, prompts and redirections: `>= 5`, `>_<`, `>>> a`, `>/dev/null`.
   />[=_<.:>/&$]/,
   // A crontab.
   /\* [\d*][\d*/,-]* [\d*]/,
@@ -80,11 +83,11 @@ const PASTED = new RegExp(`^[ \\t]*(?:${PASTED_LINES.map(({ source }) => source)
 /** Matches a text that ends inside the path of an address without a scheme. */
 const IN_WWW_PATH = /\bwww\.[\w.-]+\/\S*$/i;
 /**
- * Matches marks that must stay literal text: an escaped mark, a shell's backticks after `=` or `"`, and a backtick used
- * as an opening quote, as in `two' `quotations'.
+ * Matches Markdown punctuation that must stay literal text: a `*`, `_` or backtick escaped with a backslash, a shell's command substitution
+ * in backticks after `=` or `"`, and a backtick used as an opening quotation mark, as in: cannot copy `a' to `b'.
  */
 const LITERAL = /\\[*`_]|(?<=[="])`[^`]*`|`[^`\s']+'[^`]*\s(?=`[\w-])/y;
-/** Captures the address in `label (https://…)`, as the links of Slack and Discord are stored. */
+/** Captures the URL in `label (https://…)`, which is the form in which links from Slack and Discord messages are stored. */
 const ADDRESS_AFTER_LABEL = / \((https?:\/\/(?:[^\s()]|\([^\s()]*\))+)\)/g;
 
 let cachedParsers: { readonly flat: Parser; readonly nested: Parser } | undefined;
@@ -129,7 +132,8 @@ function newParser(more: readonly string[]): Parser {
   });
   parser.normalizeLink = (address) => address;
   parser.validateLink = isLinkTarget;
-  // Unlike standard Markdown, end a quotation or list at a line without `>` or indent: in a chat, that is usually a reply.
+  // Unlike standard Markdown, end a block quote or list at the first line without `>` or indentation. In a chat, such a
+  // line is usually the author's answer to the quoted text.
   parser.block.ruler.before(
     'paragraph',
     'unmarked',
@@ -157,8 +161,10 @@ function newParser(more: readonly string[]): Parser {
 const PLACEHOLDER = /@\u0003(\d+)\u0004/g;
 
 /**
- * @param people,groups the mentions that the message has recorded. `typed` may be only the beginning of its text
- * @param isVerbatim whether times and addresses stay as they are, as in a person's message. See `forReader`
+ * Parses a message into the blocks that clients render.
+ * @param typed the message's text, or only its beginning
+ * @param people,groups the mentions that are recorded in the message
+ * @param isVerbatim true for a person's message, whose times and URLs stay as typed. A bot's message is adapted by `forReader`
  */
 export function blocksOf(
   typed: string,
@@ -230,7 +236,7 @@ function parse(typed: string): readonly Block[] {
   return new Reader(text.split('\n'), tokens.values(), hasHeadings(prose.split('\n'))).blocks();
 }
 
-/** The addresses that a message's links open, in the order in which they are drawn. @param isVerbatim see `blocksOf` */
+/** Returns the URLs of a message's links, in display order. `isVerbatim` is true for a person's message, as in `blocksOf`. */
 export function linksOf(text: string, isVerbatim: boolean, mode?: 'without code'): readonly string[] {
   const spansIn = (block: Block): readonly Span[] => {
     if (block.type === 'code') return [{ text: block.text, code: true }];
@@ -292,7 +298,7 @@ class Reader {
     private readonly hasHeadings: boolean,
   ) {}
 
-  /** Reads blocks up to the end of the enclosing quotation, list or list item. */
+  /** Reads blocks up to the end of the enclosing block quote, list or list item. */
   blocks(): readonly Block[] {
     const blocks: Block[] = [];
     for (let next = this.tokens.next(); !next.done; next = this.tokens.next()) {
@@ -313,7 +319,7 @@ class Reader {
     return blocks;
   }
 
-  /** Reads a paragraph outside of quotations and lists. It keeps its indent, and may contain headings and tables. */
+  /** Reads a paragraph outside of block quotes and lists. It keeps its indentation, and may contain headings and tables. */
   private paragraph(first: number, content: string): readonly Block[] {
     const text = (/^[ \t]*/.exec(this.lines[first] ?? '')?.[0] ?? '') + content;
     if (text.length > this.unitsLeft) return [{ type: 'text', spans: this.spans(text) }];
@@ -328,7 +334,7 @@ class Reader {
     this.unitsLeft -= text.length;
     if (this.unitsLeft < 0) return [{ text }];
     const { flat } = parsers();
-    // Each line is parsed by itself, so that a stray mark in a log cannot pair with one in another line.
+    // Parse each line separately, so that a stray `*` or `_` in a pasted log cannot pair up with one in another line.
     const tokensOf = (line: string) => {
       const tokens: Token[] = [];
       flat.inline.parse(line, flat, {}, tokens);

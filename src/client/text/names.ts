@@ -92,8 +92,8 @@ export function withMentionNames(profiles: Profiles, message: ListedMessage): Li
 }
 
 /**
- * Replaces the nicks in an event with display names. A nick that has changed since is kept, so that "bob is now called
- * rob" still makes sense.
+ * Replaces the nicks in an event with display names. A nick that its owner has changed since the event is left as it is,
+ * so that an event such as "bob is now called rob" still makes sense.
  */
 export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: string | undefined }): RoomEvent {
   const named = (who: Author) => (profileOf(profiles, who)?.nick === who.nick ? nameOf(profiles, who) : who.nick);

@@ -43,7 +43,7 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
   return `${position}-${time}`;
 }
 
-/** Builds the notification for a message. @param reader the recipient's nick */
+/** Builds the notification for a message. `reader` is the recipient's nick. */
 export function noteOf(message: MessageEvent, reader: string, isReminder = false): Note {
   const { room, index, position, time, nick, cards, file, action, invitation } = message;
   // Remove the links from a card's text, because the link of its title can be longer than the whole notification.

@@ -28,9 +28,10 @@ export type Section =
   | { readonly rows: readonly (readonly string[])[]; readonly isRight: readonly boolean[] };
 
 /**
- * Whether the lines that begin with `#` are headings. Either all are, or none, because one comment or statement shows that the text is a paste.
- * A single `#` counts only in a text that has other headings, a table or tasks.
- * @param lines the message without its code
+ * Whether the lines of a message that begin with `#` are headings. Either all of them are, or none: one line that looks
+ * like a code comment or a statement shows that the text is pasted code. A line with a single `#` is a heading only if
+ * the message also has lower-level headings, a table or a task list.
+ * @param lines the lines of the message, without its code blocks
  */
 export function hasHeadings(lines: readonly string[]): boolean {
   const levels = lines.map((line) => HEADING.exec(line)?.[1]?.length);

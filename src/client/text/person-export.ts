@@ -10,7 +10,7 @@ import type { ReplyTo } from '../session/queries';
 import { TransferError, type Transfers } from '../session/transfers';
 import { clockOf, dateOf, localTimeZone } from './dates';
 
-/** Max files that the directory of a zip archive below 4 GB can count. Some programs unpack no more than that. */
+/** The maximum number of files in a zip archive without the ZIP64 extension. Some programs unpack no more than that. */
 const MAX_LISTED_FILES = 65_535;
 const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
 

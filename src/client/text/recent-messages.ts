@@ -20,7 +20,7 @@ export class RecentMessages {
   /** The cached messages, oldest first. */
   private messages: RecentMessage[] = [];
 
-  /** @param max the cache grows to `2 * max` messages across all rooms, and then drops the oldest `max` */
+  /** The cache grows to `2 * max` messages across all rooms, and then drops the oldest `max` of them. */
   constructor(private readonly max: number) {}
 
   add(event: MessageEvent | RoomEvent): void {
@@ -42,7 +42,7 @@ export class RecentMessages {
     return this.messages.findLast((message) => message.index === event.target && message.roomId === event.roomId);
   }
 
-  /** The room's last message that was not deleted. @param author if given, only this person's messages count */
+  /** Returns the room's last message that was not deleted. With `author`, only that person's messages are considered. */
   last(room: string, author?: number): RecentMessage | undefined {
     const isWanted = (message: MessageEvent) => !message.deleted && (author === undefined || message.author === author);
     return this.messages.findLast((message) => isWanted(message) && fold(message.room) === fold(room));

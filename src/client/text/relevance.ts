@@ -14,7 +14,7 @@ export const NOTIFY_PAUSE_MS = 2000;
 /** The user who reads the messages. */
 export interface Viewer {
   readonly session: string;
-  /** The user's number; 0 until it is known. */
+  /** The user's numeric ID; 0 until it is known. */
   readonly person: number;
   readonly device?: string | undefined;
   readonly ignored: Ignored;
@@ -81,7 +81,7 @@ export function withoutIgnored<Message extends Sender>(
   return messages.filter((message) => !isIgnored(ignored, message));
 }
 
-/** The badges, such as reactions, below a message. @param person the ID of the user whose reactions are flagged; 0 for none */
+/** The badges, such as reactions, below a message. The reactions of the user with the ID `person` are marked as their own. */
 export function badgesFor(message: MessageMarks, ignored: Ignored, person = 0): readonly Badge[] {
   return badgesOf(message, { person, ignores: (sender) => isIgnored(ignored, sender) });
 }

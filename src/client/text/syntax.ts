@@ -38,7 +38,10 @@ export interface CodePart {
   readonly kind: string | undefined;
 }
 
-/** Reads the HTML from highlight.js back into text, so that nothing untrusted is ever taken for markup. undefined for an unknown language. */
+/**
+ * Splits code into highlighted parts, or returns undefined for an unknown language. highlight.js produces HTML, which is
+ * converted back to plain text with class names, so that untrusted text is never rendered as markup.
+ */
 export function codeParts(text: string, language: string): readonly CodePart[] | undefined {
   if (!hljs.getLanguage(language)) return undefined;
   const open: string[] = [];

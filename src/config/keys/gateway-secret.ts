@@ -14,7 +14,7 @@ const FILE = 'gateway.secret';
 /** The name of the file up to version 0.3.0. */
 const OLD_FILE = 'irc.secret';
 
-/** @throws ConfigError if the file still has its old name */
+/** Returns the path of the gateways' secret file. Throws a `ConfigError` if the file still has its old name. */
 export function gatewaySecretFile({ keys }: Pick<ClusterConfig, 'keys'>): string {
   const file = path.join(keys, FILE);
   refuseOldName(file);
@@ -22,8 +22,8 @@ export function gatewaySecretFile({ keys }: Pick<ClusterConfig, 'keys'>): string
 }
 
 /**
- * Fails if the secret exists only under its old (or new) file name. It would otherwise count as missing, and be
- * replaced.
+ * Throws if the secret file is missing at the given path, but exists under its other name: the one up to 0.3.0, or the
+ * current one. The secret would otherwise count as missing, and a new one would be generated.
  */
 function refuseOldName(file: string): void {
   if (existsSync(file)) return;
@@ -49,7 +49,7 @@ export function makeGatewaySecret(file: string, secret = newGatewaySecret()): bo
   }
 }
 
-/** @throws ConfigError */
+/** Reads the gateways' shared secret. Throws a `ConfigError` if the file is unusable. */
 export function readGatewaySecret(file: string): Uint8Array {
   const remedy = 'copy it from another gateway or a backup: passwords and push notifications depend on it';
   const [secret = ''] = textOf(file, remedy).split(/\r?\n/);
@@ -107,7 +107,7 @@ export function mailPasswordFiles({ keys, mail }: Pick<ClusterConfig, 'keys' | '
   return url?.username && !url.password ? [path.join(keys, 'mail.password')] : [];
 }
 
-/** @throws ConfigError */
+/** Reads the password for the mail server. Throws a `ConfigError` if its file is unusable. */
 export function readMailPassword(config: Pick<ClusterConfig, 'keys' | 'mail'>): string {
   const [file] = mailPasswordFiles(config);
   if (!file) return config.mail ? decodeURIComponent(new URL(config.mail.url).password) : '';

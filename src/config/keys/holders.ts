@@ -51,7 +51,7 @@ export function holdersOf(config: ClusterConfig): readonly string[] {
   return [...partsOf(config), CLIENT];
 }
 
-/** The path of a secret key file. @param holder the key's owner: `balancer`, `server-N` or `client` */
+/** The path of the secret key file of `holder`, which is `balancer`, `server-N` or `client`. */
 export function keyFileOf({ keys }: Pick<ClusterConfig, 'keys'>, holder: string): string {
   return path.join(keys, `${holder}.key`);
 }

@@ -64,8 +64,8 @@ export function identityIn(chat: KeyTarget, file: string): string {
 }
 
 /**
- * Lets an unconfirmed chat without a key use the key of `lender`, a known chat that has reported the same URL as its
- * own.
+ * Lets an unconfirmed chat that has no key yet use the user's key for another, known chat (`lender`). This is for a link
+ * to a URL that the known chat has reported as its own.
  */
 export function lendIdentity(lender: KeyTarget, chat: KeyTarget, file: string): void {
   const own = beside(file, chatIdOf(lender));
@@ -94,7 +94,10 @@ export function makeIdentityForLink(chat: KeyTarget, file: string, code: string)
   for (const other of chatKeyFiles(file, chat)) shareIdentity(made, other);
 }
 
-/** Makes `file` the key to use in a chat again, after the chat has refused a link. */
+/**
+ * Removes the chat-specific key that was created for an invitation link, because the chat has refused the link. The
+ * default key `file` then applies again.
+ */
 export function dropIdentityForLink(chat: KeyTarget, file: string): void {
   for (const other of chatKeyFiles(file, chat)) rmSync(other, { force: true });
 }

@@ -45,7 +45,7 @@ export function baseLinkOf(url: string, endpoints: readonly string[], key: KeyFi
   return `${webAppAddress(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
 }
 
-/** @returns undefined if the text is not an invitation link, or is incomplete */
+/** Parses an invitation link. Returns undefined if the text is not such a link, or is incomplete. */
 export function parseInvitation(link: string): Invitation | undefined {
   const [url = '', fragment = ''] = link.trim().split('#');
   const parts = linkParts(fragment);
@@ -78,7 +78,7 @@ export function joinedKeyFile(): string {
   return path.join(xdgFolder(process.env, 'XDG_DATA_HOME', '.local/share'), 'synod', `${CLIENT}.key`);
 }
 
-/** @returns undefined if the file is missing or unusable; the next link replaces it */
+/** Reads the client key that the last successful invitation link has stored. Returns undefined if the file is missing or unusable. */
 export function readJoinedKey(): KeyFile | undefined {
   return attempt(() => readClientKey(joinedKeyFile()));
 }

@@ -29,7 +29,7 @@ const schema = z.strictObject({
 /** The content of a key file: everything that its holder needs to connect. */
 export type KeyFile = z.output<typeof schema>;
 
-/** @throws ConfigError if the file is missing, is not a key file, or others may read it */
+/** Reads a key file. Throws a `ConfigError` if the file is missing, is not a key file, or may be read by other users. */
 export function readKeyFile(file: string): KeyFile {
   const named = path.basename(file, '.key');
   const holder = roleOf(named) === undefined ? CLIENT : named;
@@ -69,7 +69,7 @@ export function chatIdOf({ security, endpoints, url = '', isUnconfirmed }: KeyTa
   return isUnconfirmed ? `${balancerKey} ${baseUrlOf(url)}` : balancerKey;
 }
 
-/** @throws ConfigError if the file is not a client's key, or does not say where the balancer is */
+/** Returns the chat that a client key file leads to. Throws a `ConfigError` if it is not a client's key, or has no balancer address. */
 export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget {
   const { balancer, cluster, url, isUnconfirmed } = key;
   if (!balancer)
@@ -87,7 +87,7 @@ export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget 
   return { endpoints: [balancer.address, ...(balancer.others ?? [])], url, cluster, security, isUnconfirmed };
 }
 
-/** @throws ConfigError if it is not the key of a client */
+/** Reads a key file, and throws a `ConfigError` unless it has the clients' key. */
 export function readClientKey(file: string): KeyFile {
   const key = readKeyFile(file);
   if (roleOf(key.holder) !== 'client')

@@ -91,8 +91,8 @@ export class KnownAddresses {
   private save(): void {
     const { file, given, reported } = this;
     const isOutdated = ![baseUrlOf(DEFAULT_URL), ...this.all()].includes(baseUrlOf(given.url ?? DEFAULT_URL));
-    // For a token, save a file only once the token's URL is outdated. In an outage, the next process would otherwise
-    // post to that URL.
+    // A client that uses a token saves the reported addresses only once the URL in the token is outdated. Without the
+    // saved file, the next process could post to that outdated URL during an outage.
     if (this.source === 'token' && !isOutdated) return;
     // Ignore write errors: with a read-only home folder, each process simply learns the addresses again.
     if (file) attempt(() => replaceFile(file, JSON.stringify(reported)));
@@ -108,7 +108,7 @@ export function knownAddressesOf(given: Addresses, chat: KeyTarget, isByToken: b
   return new KnownAddresses(given, addressesFile(chatIdOf(chat)), chat.isUnconfirmed ? 'unconfirmed' : undefined);
 }
 
-/** The file for the addresses of a chat. @param chatId see `chatIdOf` */
+/** Returns the path of the file that stores a chat's addresses. `chatId` is the result of `chatIdOf`. */
 function addressesFile(chatId: string): string {
   const name = `addresses-${createHash('sha256').update(chatId).digest('hex').slice(0, 16)}.json`;
   return path.join(xdgFolder(process.env, 'XDG_STATE_HOME', '.local/state'), 'synod', name);

@@ -18,7 +18,7 @@ export const OWNER_ONLY = 0o600;
 const STICKY = 0o1000;
 const GROUP_WRITES = 0o020;
 
-/** Reads a text file. @param remedy the advice to give if it is missing @throws ConfigError instead of the system's error */
+/** Reads a text file, and throws a `ConfigError` instead of a system error. `remedy` is the advice to give if the file is missing. */
 export function textOf(file: string, remedy: string): string {
   try {
     return readFileSync(file, 'utf8');
@@ -43,7 +43,7 @@ function refuseMode(file: string, bits: number, what: string, fix: string): void
   throw new ConfigError([`${file}: ${what} (mode ${octal}): chmod ${fix} ${shellWord(file)}`]);
 }
 
-/** @throws ConfigError if anybody but its owner may use a secret key, with the chmod command to run */
+/** Throws a `ConfigError`, with the chmod command to run, if anybody but its owner may access a secret key file. */
 export function requireOwnerOnly(file: string): void {
   const owner = statSync(file, { throwIfNoEntry: false })?.uid;
   const { bits, fix } = forbiddenFor(owner, process.getuid?.());
@@ -73,7 +73,7 @@ export function closeToOwnGroup(file: string): boolean {
   return lstatSync(file).mode !== stats.mode;
 }
 
-/** @throws ConfigError if anybody but its owner may change or replace a file */
+/** Throws a `ConfigError` if anybody but its owner may change or replace a file. */
 export function refuseWriters(file: string): void {
   const folder = path.dirname(file);
   // A sticky folder may be world-writable, since nobody can replace another user's file in it. Kubernetes mounts secrets that
@@ -84,7 +84,10 @@ export function refuseWriters(file: string): void {
   }
 }
 
-/** Parses and validates JSON. @throws ConfigError "FILE: `wrong`; `remedy`". It omits the content, which may be secret */
+/**
+ * Parses and validates a file's JSON. If that fails, throws a `ConfigError` with the file's name, the text `wrong` and
+ * the advice `remedy`. The error omits the content, which may be secret.
+ */
 export function parsed<Schema extends z.ZodType>(
   file: string,
   text: string,

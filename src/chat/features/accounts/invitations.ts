@@ -42,8 +42,9 @@ const invitePerson = command(
 );
 
 /**
- * Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link,
- * and keeps their role. @param detail appended to the record in the audit room
+ * Creates an invitee's account, which a device can claim with the one-time code whose hash is `code`. If the invitee
+ * exists and has not joined yet, replaces their link and keeps their role.
+ * @param detail a text to append to the audit room's record of the invitation
  */
 export function inviteAs(request: Request, role: 'member' | 'guest', nick: string, code: string, detail = ''): Result {
   const { application, state, person: inviter, actor, author } = request;

@@ -44,7 +44,7 @@ export const SUMMARY_MS = 30_000;
 
 /**
  * The effect of a reported event on an alert. `begin` and `end` change the alert's state, and `worsen` raises its
- * severity. Only these three update the alert's card as a change of the alert.
+ * severity. These three are announced on the alert's card.
  */
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
 

@@ -16,7 +16,7 @@ export interface Workspace {
   nameOf?(id: string): string | undefined;
   /** Whether all readers of this message may read that channel; undefined: the channel is unknown. */
   mayQuote?(channel: string): boolean | undefined;
-  /** Reports content that the conversion omits. @param what such as "the preview of a link" */
+  /** Reports content that the conversion omits. `what` describes it, for example "the preview of a link". */
   leaveOut?(what: string): void;
 }
 
@@ -39,7 +39,10 @@ const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?:
 const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~\u2063])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
 /** Captures Slack's `~strikethrough~`, which has two tildes in Markdown. */
 const STRUCK_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_*\u2063])~([^\s~/](?:[^~\n]*[^\s~])?)~(?![\w~/])/gs;
-/** Matches between `<!channel>` and a word or link that touches it. Without a space there, `@channel` would be no mention. */
+/**
+ * Matches the position between `<!channel>` and a directly adjacent word or link. A space is inserted there, because the
+ * resulting `@channel` would otherwise not count as a mention.
+ */
 const BESIDE_BROADCAST =
   /(?<=[\p{L}\p{N}>])(?=<!(?:channel|everyone|here))|(?<=<!(?:channel|everyone|here)[|@a-z\u2060]{0,11}>)(?=[\p{L}\p{N}<])/gu;
 /** Matches the target of a reference to the whole room. `<!all>` is Mattermost's. */
@@ -236,7 +239,7 @@ export class MessageReader {
 
   // ---- Attachments and files --------------------------------------------------------------------------------------
 
-  /** @param context the text of the message itself */
+  /** Converts a Slack attachment to text. `context` is the text of the message itself, which is used to avoid repeating it. */
   attachment(one: Fields, context: string): string {
     const source = stringOf(one.from_url ?? one.original_url ?? one.app_unfurl_url);
     if (one.is_share || one.is_msg_unfurl) return this.forwarded(one, source);
@@ -279,7 +282,7 @@ export class MessageReader {
     return quoted(body === '' ? this.mrkdwn(one.fallback) : named(author, body));
   }
 
-  /** @param context the text converted so far, which is not repeated */
+  /** Converts a file in a Slack message to text. Whatever is already in `context`, the text converted so far, is not repeated. */
   private file(file: Fields, context: string): string {
     const name = stringOf(file.name);
     const title = this.mrkdwn(file.title);
@@ -334,7 +337,7 @@ function listed(items: readonly string[], { style, indent, offset }: Fields): st
   return items.map((item, at) => `${margin}${mark(at)} ${item}`).join('\n');
 }
 
-/** Whether an attachment's fallback says nothing beyond the text of its message and what is shown of the attachment. */
+/** Whether an attachment's `fallback` summary only repeats the message's text (`context`) and the attachment's `shown` parts. */
 export function repeats(fallback: string, context: string, shown: string): boolean {
   return covers(lines(context.slice(0, COMPARED_UNITS), shown), fallback);
 }
