@@ -45,7 +45,7 @@ export class ChatMachine extends ChatState {
   /** The keys of the rooms whose retention marks a batch has left unpacked, oldest first. */
   private readonly unpackedRooms = new Set<string>();
 
-  /** @param image the state to start from; by default the empty state before the first round */
+  /** Starts from the state in `image`, or by default from the empty state before the first round. */
   constructor(image?: ChatImage) {
     super(TABLES, TRIGGERS);
     if (!image) return;
@@ -61,7 +61,7 @@ export class ChatMachine extends ChatState {
     return new SnapshotWalk(this.image());
   }
 
-  /** The state as the rows of a snapshot, which later batches do not change. Takes milliseconds. */
+  /** Returns the state as the rows of a snapshot. Later batches do not change the result. The call takes only milliseconds. */
   image(): ChatImage {
     const lists = Object.fromEntries(this.tables.map((table) => [table.declaration.name, table.rows()]));
     return { head: this.head(), lists };
@@ -140,8 +140,8 @@ export class ChatMachine extends ChatState {
   }
 
   /**
-   * Returns a function that computes the digest of the current state later. Few rounds are ever compared, so most are
-   * never hashed.
+   * Returns a function that computes the digest of the current state on demand. Servers compare their digests in only a
+   * few rounds, so for most rounds the function is never called.
    */
   deferredDigest(): () => string {
     const head = this.head();

@@ -98,7 +98,8 @@ export function notify(application: Application, actor: Actor, resolution: Resol
       if (!readerOf(state, open, person)?.on)
         setReader(state, { room, root, person, on: true, read: edited ? run.index : index - 1, by });
     };
-    // Those who have unfollowed the thread follow it again only if the reply addresses them.
+    // Add the thread's participants as followers, except those who have unfollowed it. They follow it again only if the
+    // reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
     for (const person of others(implied)) if (!readerOf(state, open, person)) follow(person);
     for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)])) follow(person);

@@ -62,7 +62,8 @@ export function applyOpen(application: Application, open: Open): void {
   application.comeOnline(session);
   if (!known && open.via && !open.isRelayed) endOrphans(application, session);
   if (state.people.has(person)) forgetPast(state, state.editPerson(person));
-  // For a new session, send events from its creation on: this may be a retry by a client that never got the first reply.
+  // For a new session, send all events since the session was created, because this request may be a retry by a client
+  // that never got the first reply.
   opened.push({ session: id, server, assignment, nick, position: resume ? before : session.since });
 }
 

@@ -179,7 +179,7 @@ export class SnapshotReader {
     addCount(this.found, list, items);
   }
 
-  /** Reads and checks the next chunk. @throws SchemaError if it is invalid or out of order */
+  /** Reads and checks the next chunk. Throws a `SchemaError` if the chunk is invalid or out of order. */
   add(chunk: unknown): void {
     const [number, kind, row, more]: Chunk = Array.isArray(chunk) ? chunk : [];
     const what = `chunk ${this.chunks} of the snapshot`;

@@ -33,7 +33,7 @@ export function loadConfig(file: string): ClusterConfig {
   return checkConfig(file, parsed.value);
 }
 
-/** Validates and resolves parsed content like `loadConfig`, without reading `file`. @throws ConfigError */
+/** Like `loadConfig`, but validates content that is already parsed, instead of reading `file`. */
 export function checkConfig(file: string, written: unknown): ClusterConfig {
   const checked = clusterSchema.safeParse(written);
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((one) => showIssue(file, written, one)));

@@ -139,7 +139,10 @@ const TEXTS = { error: 'a list of at least one text' };
 const A_DOMAIN = { error: 'a domain like example.org' };
 const shortText = z.string(A_TEXT).min(1, A_TEXT).max(256, A_TEXT);
 const listOf = (item: z.ZodString) => z.array(item, TEXTS).min(1, TEXTS).optional();
-/** A person who is disabled at the provider must be suspended within an hour, and that takes up to three checks. */
+/**
+ * The longest interval between checks with the identity provider. A person who is disabled there must be suspended within
+ * an hour, and that takes up to three checks.
+ */
 const MAX_CHECK_INTERVAL_MS = 15 * 60_000;
 
 /** Single sign-on. docs/reference/settings.md explains the keys. */

@@ -42,8 +42,8 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     /** While people are posting, the pause after each chunk sent to a restoring peer, milliseconds. */
     restorePauseMs: 40,
     /**
-     * `restorePauseMs` is skipped if more than this many events were posted since the last chunk. A peer that receives data more
-     * slowly than it is posted would never catch up.
+     * The pause `restorePauseMs` is skipped if more than this many events were posted since the last chunk. Otherwise the
+     * peer could receive data more slowly than people post it, and would never catch up.
      */
     restorePauseEvents: 200,
     /** The size of a chunk sent to a restoring peer, halved while people are posting. Each chunk takes one round trip. */

@@ -54,7 +54,8 @@ export function onAbsent(model: ChatModel, event: AnswerEvent<'absent'>): ChatMo
   const outside = event.rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
   const next = { ...model, outsiders: outside[0] && { room: outside[0].room, people: outside } };
   if (!model.hasButtons) return notice(next, answerLines(event).join('\n'));
-  // The web app lists mentioned non-members in a banner, and shows ambiguous or unknown names at the input.
+  // The web app does not show these rows as notices. It lists mentioned non-members in a banner, and shows ambiguous or
+  // unknown names next to the input field.
   const unclear = event.rows.filter(({ typed, room }) => typed && findRoom(model, room) === model.current);
   const rows = event.rows.filter((row) => !outside.includes(row) && !unclear.includes(row));
   const unnotified = { room: model.current.key, lines: answerLines({ ...event, rows: unclear }) };

@@ -79,7 +79,7 @@ export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel):
  */
 export function fetchToFillScreen(model: ChatModel): Updated {
   const room = model.current;
-  // Do not retry after a failed query, which resets `earlier`, or this would loop.
+  // Do not retry after a failed query, which resets `earlier` to `unrequested`. Retrying would cause an endless loop of failing queries.
   if (room.isSparse && room.earlier === 'unrequested') return noEffects(model);
   if (
     !room.hasReplies ||

@@ -119,7 +119,8 @@ export function inboxItems({ inbox = [] }: ChatModel): readonly InboxItem[] {
 }
 
 /**
- * Marks an unread mention as done. Other items are not affected: a saved message stays until the user marks it as done.
+ * Marks an inbox item as done if it is an unread mention. Other items are not affected; a saved message, for example,
+ * stays until the user explicitly marks it as done.
  */
 export function settleItem(model: ChatModel, { reason, room, message, unread }: InboxItem): Updated {
   const isNew = reason === 'notified' && unread > 0;

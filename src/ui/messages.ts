@@ -59,9 +59,7 @@ export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: n
   );
 }
 
-/**
- * Like `lastMessageOf`, but skips cards, which the user did not type: their scripts may post alerts under their name.
- */
+/** Like `lastMessageOf`, but skips messages with cards. The user did not type those: a script has posted them with the user's token. */
 export function lastEditableOf({ entries }: RoomModel, person: number): MessageEvent | undefined {
   return lastMessageOf({ entries: List.of(messagesIn(entries).filter(({ cards }) => !cards)) }, person);
 }

@@ -71,11 +71,10 @@ export interface ChatModel {
   /** Answers, hints and errors, oldest first. The view shows them outside the timeline, and removes them. */
   readonly notices: readonly Notice[];
   /**
-   * Whether the view shows buttons at its input for `confirmation` and `outsiders`, in which case no notice is added
-   * for them.
+   * Whether the view shows `confirmation` and `outsiders` as buttons next to its input field. If so, the model adds no notices for them.
    */
   readonly hasButtons?: boolean;
-  /** Whether notices leave out hints about commands, for a user who has only used buttons. */
+  /** Whether notices leave out hints about slash commands, because the user has so far only used buttons. */
   readonly hidesHints?: boolean;
   /** The open thread, which is in the current room. */
   readonly thread?: ThreadModel | undefined;

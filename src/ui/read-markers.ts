@@ -33,7 +33,7 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
     const read = markAllRead({ ...room, unreadSet: { ...unreadSet, mentions: [] } });
     return { model: changeCurrent(model, () => read), effects: readMentions(room) };
   }
-  // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
+  // Mark nothing as read while missed messages are being replayed after a reconnect. They scroll by too fast to be read.
   if (!isUpToDate(model) && model.position !== before.position) return noEffects(model);
   if (hasScrolledToEnd(before, model)) return noEffects(changeCurrent(model, markAllRead));
   const [top, bottom] = visible(model, scrolled ?? AT_END) ?? [Number.POSITIVE_INFINITY, 0];

@@ -182,7 +182,7 @@ export function releaseName(model: ChatModel, room: RoomModel): ChatModel {
   return replaceRoom(model, room, { ...room, name, lostName });
 }
 
-/** Closes `duplicate`, which the user has opened by another name of `room`, and keeps what they have written there. */
+/** Closes `duplicate`, which is the same room as `room` but was opened under another name, and keeps what the user has written there. */
 function absorb(model: ChatModel, room: RoomModel, duplicate: RoomModel): ChatModel {
   const draft = [...new Set([room.draft, duplicate.draft])].filter(Boolean).join('\n');
   const echoes = [...room.echoes, ...duplicate.echoes].filter(({ position }) => !entryAt(room, position));

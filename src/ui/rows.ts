@@ -59,8 +59,8 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
 }
 
 /**
- * Whether to subscribe to a room's alerts. For a joined room this becomes true at the same moment as for its member
- * list, so that both go into one request.
+ * Whether to subscribe to a room's alerts. For a joined room, this becomes true at the moment when the room's member list
+ * is subscribed to, so that both subscriptions go into one request.
  */
 function mayShowAlerts(room: RoomModel): boolean {
   return room.id > 0 && !isConversation(room.name) && (isJoined(room) || room.preview !== undefined);

@@ -147,8 +147,8 @@ function pendingJumpConfirmation(model: ChatModel, action: Action): string {
 }
 
 /**
- * The confirmation prompt for an invitation that would let a guest, bot or webhook into a private room merely because
- * it is the current room; otherwise ''.
+ * Returns the confirmation prompt for an invitation that would add a guest, bot or webhook to a private room only because
+ * that is the current room. Returns '' if no confirmation is needed.
  */
 function privateRoomConfirmation({ current, connecting }: ChatModel, action: Action): string {
   if (action.type !== 'invite' || !('room' in action.invitation) || action.invitation.room === '') return '';
@@ -329,8 +329,8 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const effects: Effect[] = [...join, sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
-    // Skip the join if the room's ID is remembered from the last run: the room may have been deleted, and a join would
-    // recreate it.
+    // Skip the join if the client remembers the room's ID from an earlier run. The room may have been deleted since, and
+    // a join would recreate it.
     if (!findRoom(model, name)?.id) effects.unshift(joinFirstRoom(name));
     next = { ...next, defaultRoom: undefined };
   }

@@ -93,8 +93,8 @@ export function isIdle(model: ChatModel, { key, name, echoes, draft }: RoomModel
 function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: Viewer): RoomModel {
   const { row: old, readThrough = -1, awaitsMarker } = before;
   const wasMarkedUnread = old !== undefined && row.read < Math.min(old.read, readThrough);
-  // A conversation opened by an incoming message only assumed that all earlier messages were read, so the server's
-  // marker replaces that guess.
+  // When an incoming message opens a conversation, the client guesses that all earlier messages were read. The server's
+  // read marker replaces that guess.
   const wasGuess = awaitsMarker || (!old && !isShown && hasUnread(before));
   const isAdopted = wasGuess || wasMarkedUnread || row.read > readThrough;
   const sent = { row, unreadSet: row.unreadSet, countedThrough: row.messages, readThrough: row.read };

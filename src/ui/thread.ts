@@ -51,7 +51,7 @@ import {
   showRoom,
 } from './rooms';
 
-/** The command ID under which a thread's read markers are posted. The user is not told if one is refused. */
+/** The command ID under which a thread's read markers are posted. An error with this ID is not shown to the user. */
 export const THREAD_MARKER = 'thread marker';
 /** The next page is fetched when at most this many loaded replies remain beyond the bottom of the view, in that direction. */
 const PREFETCH_REPLIES = 60;
@@ -60,7 +60,10 @@ const REPLIES_BELOW = 3;
 /** The minimum interval between read markers, so that a busy thread does not cause a command for each reply and reader. */
 const MARKER_INTERVAL_MS = 1000;
 
-/** Shows a room, and opens the thread of one of its messages: at that reply, or for a root at the first unread reply. */
+/**
+ * Shows a room, and opens the thread of one of its messages. If the message is a reply, the thread opens at that reply;
+ * otherwise it opens at the first unread reply.
+ */
 export function openThread(before: ChatModel, name: string, index: number): Updated {
   if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(before, name)));
   const model = showRoom(openRoom(closeThread(before), name), name);

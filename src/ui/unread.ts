@@ -54,7 +54,7 @@ export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonl
     if (!notifies || index <= (row?.messages ?? 0) || isConversation(room.name)) continue;
     mentions = [...mentions.filter((one) => one !== index), ...(isUnread ? [index] : [])].slice(-MAX_COUNTED);
   }
-  // Merge the oldest ranges, so that the unread set of a room that is never read stays bounded.
+  // Merge the oldest ranges of unread messages into one, so that the list stays bounded in a room that the user never reads.
   uncounted = Math.max(uncounted, ranges.at(-MAX_BOUNDS) ?? 0);
   ranges = ranges.toSpliced(1, ranges.length - MAX_BOUNDS);
   const divider = !hasUnread(room) && ranges.length > 0 ? readThrough : room.divider;

@@ -282,7 +282,7 @@ export class Application implements Applied {
     if (person.role === 'anonymous') this.state.editPerson(key).until = this.monotonicTime + ANONYMOUS_MS;
   }
 
-  /** Tells a person's clients to refetch their unread counts. @param room a room's key; omitted for all rooms */
+  /** Tells a person's clients to refetch their unread counts for the room with this key, or for all rooms if `room` is omitted. */
   onAttentionChanged(person: PersonKey, room?: string): void {
     this.attention.push({ person, room });
   }

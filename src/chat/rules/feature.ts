@@ -285,7 +285,7 @@ export interface QueryDescription<What extends string, Args extends Fields, Row 
   readonly row: Row;
   /** Set for a search or a page, which returns at most this many rows. Any other query returns all of its rows. */
   readonly maxRows?: number;
-  /** The field of free text that becomes `…` if the rows would not fit in a response otherwise. */
+  /** The name of a free-text field whose values are replaced by `…` if the result would otherwise be too large for a response. */
   readonly abridged?: keyof Row & string;
   /** What the user can do instead, for the message of a `too-many-rows` error. */
   readonly advice?: string;
@@ -296,7 +296,7 @@ export interface QueryDescription<What extends string, Args extends Fields, Row 
   readonly since?: number;
   /** Set if only gateways may send the query. The HTTP API then does not offer it. */
   readonly isForGateways?: true;
-  /** @returns the result rows, or an error message */
+  /** Answers the query, with the rows of the result or with an error message. */
   answer(context: QueryContext, args: ValuesOf<Args>): readonly ValuesOf<Row>[] | string;
   /**
    * Returns the key under which subscribers with the same arguments share one computed result. A subscriber may get that

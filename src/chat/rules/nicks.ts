@@ -11,9 +11,9 @@ import { type Refusal, refuse } from '../values/refusals';
 import { visibleNumbered } from './visibility';
 
 /**
- * Finds a person by their number, their nick, or the key of one of their devices.
- * @param sender restricts a lookup by number to the people whom the sender may see, since numbers can be guessed. Omit it
- *   only for admins, or if the caller refuses a hidden person exactly like a missing one
+ * Finds a person by their numeric ID, their nick, or the key of one of their devices.
+ * @param sender restricts a lookup by numeric ID to the people whom the sender may see, since IDs can be guessed. Omit it
+ * only for admins, or if the caller refuses a hidden person exactly like a missing one
  */
 export function findPerson(state: ChatState, who: PersonRef, sender?: Actor): Person | undefined {
   if (typeof who === 'number' && sender && !visibleNumbered(state, sender, who)) return undefined;

@@ -83,8 +83,8 @@ export function forget(application: Application, person: EditablePerson, text: s
   const { key } = person;
   for (const { id } of state.sessionsOf(key)) application.end(state.edit(id), refusal);
   application.removeEverywhere(person, text);
-  // Keep the account of a guest or a removed invitee who has an e-mail address, and mark it as removed. If the address
-  // were forgotten, single sign-on would admit them as a new member.
+  // If a guest or a removed invitee has an e-mail address, keep their account and mark it as removed, instead of deleting
+  // it. If the address were deleted, single sign-on would admit them again as a new member.
   if (state.table(EmailAddresses).has(key) && (person.role === 'guest' || refusal)) {
     state.endCode(person);
     return state.updatePerson(person, {

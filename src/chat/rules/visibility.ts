@@ -85,7 +85,7 @@ export function areTogether(state: ChatState, viewer: PersonKey, person: PersonK
   return viewer === person || state.partnersOf(viewer).has(person);
 }
 
-/** The person with this nick or number, if `viewer` may see them. */
+/** The person with this nick or numeric ID, if `viewer` may see them. */
 export function visiblePerson(state: ChatState, viewer: Actor, who: PersonRef): Person | undefined {
   if (typeof who === 'number') return visibleNumbered(state, viewer, who);
   const person = state.personNamed(who);

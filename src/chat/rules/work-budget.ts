@@ -24,7 +24,10 @@ const RECIPIENT_BYTES = 64;
 const ROW_BYTES = 64;
 /** The cost of scanning one table entry. */
 const SCAN_BYTES = 16;
-/** A person's commands wait for a later round once their extra events and table scans cost 1 / `SHARES` of the round's budget. */
+/**
+ * One person may use 1 / `SHARES` of a round's work budget for table scans and for events beyond one per command. Their
+ * further commands wait for a later round.
+ */
 const SHARES = 64;
 
 export class WorkBudget {

@@ -253,7 +253,7 @@ export class Erasure {
     this.tables.floors.put({ room, from: this.tables.floors.get(room)?.from ?? bare(from), to: bare(to) });
   }
 
-  /** @param key the key under which the history stores the file's chunks (`keyOfFile`) */
+  /** Whether this erasure deletes the file whose chunks the history stores under `key` (see `keyOfFile`). */
   hasFile(key: string): boolean {
     return this.tables.files.has(key);
   }

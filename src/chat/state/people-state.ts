@@ -257,8 +257,8 @@ export abstract class PeopleState extends LogState {
     // selected.
     const visible = cleanProfileText(wanted).replace(/ (?=keep|since)/g, '-');
     const plain = clipped(visible, MAX_DEVICE_UNITS - 4) || 'device';
-    // A revoked credential that created others keeps its name reserved. Otherwise a thief could sign out, and give the
-    // name to a decoy that the owner would report instead.
+    // A revoked credential keeps its name reserved if other credentials were created with it. Otherwise a thief could
+    // sign the stolen device out and give its name to a harmless decoy, and the owner would report the decoy as stolen.
     const parents = this.credentials
       .find('revoked', owner)
       .filter(({ id }) => this.credentials.count('parent', id) > 0);

@@ -69,8 +69,9 @@ const SPACING_MS = 60_000;
 const SHORT_MS = 3_600_000;
 
 /**
- * A room's marks in ascending order. As objects they would be the largest part of the state, so those of most rooms are packed
- * into a string. It has the number of marks and then their fields in reverse, because most events need only the newest mark.
+ * A room's retention marks in ascending order. As objects, they would be the largest part of the state, so for most rooms
+ * they are packed into a string. The string has the number of marks, followed by their fields in reverse order, because
+ * most events need only the newest mark.
  */
 export type Marks = readonly Mark[] | string;
 export const Marks: Schema<Marks> = {
@@ -164,7 +165,7 @@ export interface Forecast {
   readonly later: number;
 }
 
-/** Predicts which messages a new retention limit would delete. @param time now, on the log's monotonic clock */
+/** Predicts which messages a new retention limit would delete. `time` is the current time on the log's monotonic clock. */
 export function forecast(before: RetainedRoom, retentionMs: number, time: number): Forecast {
   if (!isExpired(retentionMs, before.floor.nextTime, time)) return { through: before.floor.index, later: 0 };
   const room = { ...before };

@@ -80,7 +80,7 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
   readonly outlivesMessage?: true;
   onDelete?(row: Row, state: Tables): void;
 
-  /** Further validation of a row from a snapshot. @throws SchemaError */
+  /** Validates a row from a snapshot beyond its schema, and throws a `SchemaError` if it is invalid. */
   check?(row: Row, snapshot: { messagesOf(room: string): number }): void;
   /** The protocol version that introduced the table. It decides the table's place in a snapshot, and so stays for ever (ADR 26). */
   readonly since?: number;
@@ -181,9 +181,9 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
   }
 
   /**
-   * Returns the keys of the rows that have this value in an index, in the order in which they got the value. If a row
-   * can get the value after its insertion, the order differs after a restart, and so must not affect the replicated
-   * state.
+   * Returns the keys of the rows that have this value in an index, in the order in which the rows were given that value.
+   * After a restart, the index is rebuilt in the order of insertion instead. So if the indexed field can change, the
+   * order may differ between servers, and must not affect the replicated state.
    */
   keys(index: Name, value: IndexValue): ReadonlySet<string> {
     const found = this.lookUp(index, value);
@@ -321,7 +321,7 @@ export class Table<Row = unknown, Name extends string = string, Custom = unknown
   }
 
   /**
-   * Publishes this round's writes as `changes`, and updates the checksum of the state.
+   * Ends a round: publishes its writes as `changes`, and updates the checksum of the state.
    * @param sum the sum of the hashes of all rows before the writes
    * @returns that sum after the writes
    */

@@ -69,5 +69,5 @@ export const CODE_HASH = /^[0-9a-f]{32}$/;
 /** Any name on the wire, such as a room name or nick. The state machine enforces the lower limit `nameChars`. */
 export const Name = textTo(MAX_NAME_UNITS);
 
-/** A person's number, or a nick that somebody has typed (ADR 31). */
+/** Refers to a person, either by their numeric ID or by a nick that somebody has typed (ADR 31). */
 export type PersonRef = string | number;

@@ -107,8 +107,8 @@ export const MAILS_OF_ADMIN = 500;
 export const MAILS_OF_ALL = 2000;
 
 /**
- * The most invitations that a member can be granted. It is low enough that a member and their invitees cannot fill a
- * shared table.
+ * The maximum number of invitations that a member can be granted. It is low enough that a member and all their invitees
+ * together cannot fill any of the cluster's tables.
  */
 export const MAX_INVITATIONS = 5;
 
@@ -131,9 +131,9 @@ export const MIN_LEASE_MS = 1000;
 export const MAX_LEASE_MS = 3600 * 1000;
 
 /**
- * The replicated limits, each with its minimum and maximum value. All servers must use the same limits, so a leader whose
- * configuration differs proposes a `limits` entry. Values outside these bounds are ignored. With lower values, a client could
- * wait for an outcome that was dropped, or be marked offline before its server confirms it again.
+ * The replicated limits, each with its minimum and maximum value. All servers must use the same limits, so a leader whose configuration
+ * differs proposes a `limits` entry. Values outside these bounds are ignored. The minimums protect clients, which could otherwise wait for
+ * a command's outcome that the servers have already dropped, or be marked offline while they are connected.
  */
 export const CHAT_BOUNDS = {
   /** UTF-8 bytes of one message. */
@@ -181,7 +181,9 @@ export const CHAT_BOUNDS = {
 export type ChatLimits = { readonly [Name in keyof typeof CHAT_BOUNDS]: number };
 /** The limits in an entry of the log. They must be within the bounds. */
 export const ChatLimits = limits(([min, max]) => countFrom(min, max));
-/** The limits in a snapshot. Any whole numbers are valid, so that later bounds do not make old snapshots invalid. */
+/**
+ * The schema of the limits in a snapshot. It accepts any whole numbers, so that tightening the bounds does not invalidate old snapshots.
+ */
 export const PresentLimits = limits(() => count);
 
 function limits(one: (bounds: readonly [number, number]) => Schema<number>): Schema<ChatLimits> {

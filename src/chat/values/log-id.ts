@@ -15,7 +15,7 @@ export const LogId = textLike(/^([0-9a-f]{16}(-([0-9a-f]{16})?)?)?$/, 'a log ID'
 
 const IMPORTED = 'ffffffff';
 
-/** Returns the log ID for a data folder that an import has created. @param random 16 hexadecimal digits */
+/** Returns the log ID for a data folder that an import has created. `random` must be 16 hexadecimal digits. */
 export function importedLogId(random: string): string {
   return IMPORTED + random.slice(IMPORTED.length);
 }

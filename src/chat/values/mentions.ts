@@ -21,7 +21,7 @@ export function mapProse(text: string, inProse: (prose: string) => string, inCod
   return parts.join('');
 }
 
-/** Matches a line of a Markdown quotation, but not a line such as `>= 5` or `>_<`. */
+/** Matches a line of a Markdown block quote, but not a line such as `>= 5` or `>_<`. */
 const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +){0,8}>(?![=_<.:]).*/gm;
 /**
  * Matches a URL from its first distinctive characters, such as `://`, to its end. In a Markdown link it ends at `)`,
@@ -88,13 +88,13 @@ export function isWordEnd(text: string, at: number): boolean {
   return !isInAsciiWord(text, at) && !CONTINUES.test(text);
 }
 
-/** A fast test for the most common offsets: those between small ASCII letters or digits. */
+/** A fast check for the most common case: whether an offset lies between two lower-case ASCII letters or digits, and so inside a word. */
 function isInAsciiWord(text: string, at: number): boolean {
   const isPlain = (unit: number) => (unit >= 0x61 && unit <= 0x7a) || (unit >= 0x30 && unit <= 0x39);
   return at > 0 && at < text.length && isPlain(text.charCodeAt(at - 1)) && isPlain(text.charCodeAt(at));
 }
 
-/** Blanks out code, quotations and URLs. All other characters keep their offsets. */
+/** Blanks out code, Markdown block quotes and URLs. All other characters keep their offsets. */
 export function proseOf(text: string): string {
   const blank = (part: string) => part.replace(/.+/g, ({ length }) => '\0'.repeat(length));
   const withoutCode = mapProse(text, (prose) => prose, blank);
@@ -120,9 +120,9 @@ export function mayMention(bytes: Uint8Array): boolean {
 }
 
 /**
- * Finds the mentions of people, groups and the whole room in a text, outside of code, quotations and URLs.
- * @param numberOf the number of the person or group with this name. Where several nicks fit, the longest counts
- * @param decide chooses the mention for the `@` at `from`, given the text after it and the mention by nick, if there is one
+ * Finds the mentions of people, groups and the whole room in a text, outside of code, Markdown block quotes and URLs.
+ * @param numberOf returns the numeric ID of the person or group with this name. Where several nicks fit, the longest counts
+ * @param decide chooses the mention for the `@` at offset `from`, given the text after the `@` and the mention by nick, if there is one
  */
 export function findMentions(
   text: string,

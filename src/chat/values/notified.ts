@@ -14,7 +14,10 @@ import { WhichMessage } from './room-address';
  */
 export const MAX_RESOLVED = 4096;
 
-/** A mention's UTF-16 range in the text. `person` is 0 for `@channel` and `@here`. In a `Resolution` it may be a group's number. */
+/**
+ * A mention's UTF-16 range in the text. `person` is the mentioned person's numeric ID, or 0 for `@channel` and `@here`.
+ * In a `Resolution`, it may also be a group's ID.
+ */
 const Mention = nested({ person: count, from: count, to: count });
 export type Mention = Of<typeof Mention>;
 const Mentions = listOf(Mention, MAX_MENTIONS);
@@ -36,7 +39,9 @@ export type MentionDetails = ValuesOf<typeof MENTION_DETAILS>;
 
 const People = listOf(count, MAX_RESOLVED);
 
-/** What the server that received a post or an edit found out about it. People are given by their numbers. */
+/**
+ * The mentions, keyword matches and thread that the receiving server has looked up for a post or an edit. People are given by numeric ID.
+ */
 export const Resolution = record({
   /** The sequence number of the command, and the index of the text among those that the command carries. */
   seq: count,
@@ -68,7 +73,7 @@ type Notified = { readonly [Why in Reason]?: readonly number[] } & {
   readonly added?: readonly number[];
 };
 
-/** The details of a stored message or edit. `notified` reveals keywords and followers, so no client may receive it. */
+/** The details of a stored message or edit. No client may receive `notified`, because it reveals people's keywords and followed threads. */
 export interface StoredDetails extends MentionDetails, CardDetails {
   readonly root?: number | undefined;
   readonly threadOnly?: boolean;
@@ -90,7 +95,7 @@ export function hasNotified({ details }: Stored): boolean {
   return details?.includes('"notified":') === true;
 }
 
-/** Maps each notified person's number to the first reason for which the message notifies them. */
+/** Maps each notified person's numeric ID to the first reason for which the message notifies them. */
 export function reasonsOf(notified: Notified = {}): ReadonlyMap<number, Reason> {
   return new Map(REASONS.toReversed().flatMap((why) => notified[why]?.map((person) => [person, why] as const) ?? []));
 }

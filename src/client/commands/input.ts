@@ -134,7 +134,7 @@ function postCards(room: string, cards: readonly Card[], how: ValuesOf<typeof HO
   return inRoom(room, (name) => post({ type: 'post-cards', room: name, cards, urgent, target, inRoom: alsoInRoom }));
 }
 
-/** Parses a line of `--json` input: a JSON object, or else ordinary typed input. @param room the current room */
+/** Parses a line of `--json` input: a JSON object, or else ordinary typed input. `room` is the current room. */
 export function parseJsonInput(line: string, room: string): JsonRequest {
   if (!line.trimStart().startsWith('{')) return { action: parseInput(line, room, 'json'), id: '' };
   const value: Readonly<Record<string, unknown>> | undefined = attempt(() => JSON.parse(line));

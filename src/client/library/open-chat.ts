@@ -57,7 +57,7 @@ const DELIVERY_MS = 50;
 
 const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };
 
-/** @internal @throws SynodError when the session cannot be opened */
+/** @internal Opens a chat, and rejects with a `SynodError` if its session cannot be opened. */
 export async function openChat(options: OpenOptions): Promise<Chat> {
   const { limits, security, endpoints, url } = options;
   const addressBook = knownAddressesOf({ url, balancers: endpoints, gateways: [] }, options, Boolean(options.code));

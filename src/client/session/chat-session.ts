@@ -107,12 +107,12 @@ export class ChatSession {
     return this.client.linkTo(file);
   }
 
-  /** Streams a file's content, chunk by chunk. @throws TransferError */
+  /** Streams a file's content, chunk by chunk. Throws a `TransferError` if the download fails. */
   download({ id, bytes }: Pick<Attachment, 'id' | 'bytes'>): AsyncGenerator<Uint8Array> {
     return this.client.transfers.download(id, 0, bytes);
   }
 
-  /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */
+  /** Creates an invitation with which a new device can log in. `room` is the room to name in the invitation link. */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.requests.invite(invitation, room);
   }
@@ -155,7 +155,7 @@ export class ChatSession {
     this.marked = this.post({ type: 'read', room, index, ...(onlyDelivered && { onlyDelivered }) }).then(() => {});
   }
 
-  /** Ends the session. @param text an anonymous user's parting message to their rooms */
+  /** Ends the session. If the user is anonymous, `text` is their parting message to their rooms. */
   async close(text = ''): Promise<void> {
     // If the session is not open yet, a normal close would wait for a server, possibly for ever, only to open and close it.
     if (this.id === '') this.drop();

@@ -133,7 +133,7 @@ export class Client {
     });
   }
 
-  /** Creates an invitation for a new device, and emits `invited` once it is committed. @param room the room to name in the link */
+  /** Creates an invitation for a new device, and emits `invited` once it is committed. `room` is the room to name in the link. */
   invite({ person, since, ...invitation }: Invitation, origin = NO_ORIGIN, room?: string): void {
     const { machine, baseLink } = this.options;
     const { type: what } = invitation;

@@ -44,7 +44,7 @@ export class GapDetector {
    * @param isOfSession whether this session caused the event
    */
   onEvent(event: WireEvent, isOwn: boolean, isOfSession: boolean): void {
-    // Direct conversations are skipped: strangers could start any number of them.
+    // Do not check direct conversations. Strangers could start any number of them, and each would need an entry in `lastIndexes`.
     if (!isConversation(event.room)) this.checkIndex(event, isOwn);
     if (!isOfSession || !isPostedMessage(event)) return;
     if (event.seq > this.lastPostSeq) {

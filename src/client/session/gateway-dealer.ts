@@ -43,7 +43,7 @@ export interface GatewayOptions {
    * reading, whose socket would then seem silent.
    */
   readonly deadAfterMs?: number;
-  /** @param url begins with `ws:` or `wss:` */
+  /** Opens a WebSocket. `url` begins with `ws:` or `wss:`. */
   openSocket(url: string, protocol: string): TextSocket;
   onGreeting?(greeting: Greeting, url: string): void;
   /** Receives the fragment from which invitation links are built. The gateway sends it only after a login. */

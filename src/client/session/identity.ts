@@ -91,8 +91,8 @@ export class Identity {
   }
 
   /**
-   * The URL to include in the login's signature: that of the gateway in use. A signature without a URL is valid
-   * everywhere, so a gateway never receives one, whatever it claims about itself.
+   * The URL to include in the login's signature, which is that of the gateway in use. A signature without a URL would be valid at every
+   * gateway and balancer. So the client never gives such a signature to a gateway, whatever that gateway claims to be.
    */
   get signedUrl(): string | undefined {
     return this.options.dialled?.()?.url;

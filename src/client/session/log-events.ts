@@ -13,7 +13,7 @@ import type { MessageEvent, RoomEvent } from './events';
 /** Converts a log event to a client event. undefined for a non-message event from a newer protocol version. */
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
   const converted = convert(event);
-  // A bot's answer that is still being streamed keeps its invisible markers, because its next edit builds on this text.
+  // Keep the invisible `NO_KEYWORDS` markers in a bot's message that is still being streamed, because its next edit builds on this text.
   const hasMarks = converted?.text.includes(NO_KEYWORDS) && !converted.text.endsWith(OPEN_END);
   return converted && hasMarks ? { ...converted, ...withoutMarks(converted) } : converted;
 }

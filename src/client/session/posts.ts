@@ -53,7 +53,10 @@ export class Posts {
   private readonly retry: Retry;
   /** The rate limiter for frames; undefined until the balancer has throttled this client. */
   private rateLimiter: TokenBucket | undefined;
-  /** The last batch's cost in rate-limit tokens. It is charged after sending, so the next batch waits for this many tokens. */
+  /**
+   * The cost of the last batch of commands, in tokens of the rate limiter. It is charged after sending, so the next batch
+   * waits until this many tokens are available.
+   */
   private owedFrames = 0;
   /** The command that will end the session. Once it is set, no more commands are accepted. */
   closing: CommandOf<'close' | 'depart'> | undefined;
@@ -116,8 +119,9 @@ export class Posts {
   }
 
   /**
-   * Called when the user is no longer in a room. Marks the commands sent to it, whose events a replay may omit.
-   * @param isLost whether a room is not among the user's remaining rooms
+   * Called when the user is no longer in a room. Marks the pending commands for that room, because a replay of the log
+   * may omit their events, so that their outcome cannot be learned from it.
+   * @param isLost returns true for a room that the user is no longer in
    */
   onRoomLost(isLost: (room: WhichRoom) => boolean): void {
     for (const open of this.outstanding.pending) {
@@ -127,10 +131,10 @@ export class Posts {
   }
 
   /**
-   * Reports as unconfirmed the commands of ended sessions that the replay may have omitted. Resending one could post it twice, or
-   * report a posted message as refused.
+   * Reports the error `unconfirmed` for each command of an ended session whose event the replay of the log may have
+   * omitted. Resending such a command could post it twice, or report a posted message as refused.
    * @param onRemoved receives each removed command's sequence number (later commands are renumbered)
-   * @returns how many of them are posts
+   * @returns how many of the commands are posts
    */
   giveUpHidden(onRemoved: (seq: number) => void): number {
     const hidden = this.outstanding.pending.filter(({ before, mayBeHidden }) => before && mayBeHidden);
@@ -145,7 +149,8 @@ export class Posts {
   }
 
   /**
-   * Unblocks sending once the log has been read past the end of all earlier sessions: the remaining commands were not committed.
+   * Lets sending resume once the log has been read past the end of all earlier sessions. The commands that were not found
+   * in the log by then were never committed, and can safely be resent.
    * @returns the sequence numbers of the posts that will now be resent
    */
   resolve(): readonly number[] {

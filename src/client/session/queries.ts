@@ -54,7 +54,10 @@ const REPLY_TYPES = {
   export: 'export',
 } as const;
 
-/** Pins and the messages of the inbox are fetched by this many parallel queries, each for a range of at most `PAGE_MESSAGES`. */
+/**
+ * Pinned messages and the inbox's messages are fetched with up to this many parallel history queries. Each query covers a
+ * range of at most `PAGE_MESSAGES` messages.
+ */
 const PARALLEL_PAGES = 4;
 const PAGE_MESSAGES = 32;
 
@@ -113,7 +116,7 @@ export function isNewQuery({ what }: Pick<QueryCall, 'what'>): boolean {
 /** What the queries need from the rest of the session. */
 interface QuerySession {
   nowMs(): number;
-  /** @returns false if queries of this type cannot be sent now */
+  /** Sends a query to the server. Returns false if queries of this type cannot be sent now. */
   send(query: SentQuery): boolean;
   isOldGateway(): boolean;
   /** Whether this client includes the event in a page of history. */

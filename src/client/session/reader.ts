@@ -75,9 +75,9 @@ export class LogReader {
   }
 
   /**
-   * Handles a page of the log: all events in (after, through]. `live` means that the server pushes later events from now on.
-   * Reading continues if the page is not `live`, or if it is late, because pushed events that overtook it were discarded.
-   * A duplicate page requests nothing, or every following page would be fetched twice.
+   * Handles a page of the log: all events in (after, through]. `live` means that the server pushes later events from now on. The next page
+   * is requested if this one is not `live`. It is also requested if this page arrived late, because pushed events that overtook the page
+   * were discarded. A duplicate page requests nothing, or every following page would be fetched twice.
    * @param isLate whether the page arrived out of order, after a message that the server sent later
    */
   onPage({ after, through, live, epoch, runs }: Page, isLate: boolean, nowMs: number): void {

@@ -27,7 +27,7 @@ export class Requests extends PendingReplies<ClientEvent> {
     return this.withId((id) => this.client().post(withRoomId(command, this.roomIdOf), id));
   }
 
-  /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */
+  /** Creates an invitation with which a new device can log in. `room` is the room to name in the invitation link. */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.withId((id) => this.client().invite(invitation, { id, line: 0 }, room));
   }

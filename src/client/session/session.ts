@@ -181,7 +181,7 @@ export class ClientSession {
     this.queries = new Queries(limits, random, out, {
       nowMs: () => this.nowMs,
       send: (query) => {
-        // The cluster status can be queried before the session is open, so it works even when a server cannot open sessions.
+        // The query for the cluster's status needs no open session, so that it works even when the servers cannot open sessions.
         const needsSession = query.type !== 'cluster' && !options.withoutSession;
         const canQuery = this.stage === 'reading' || (this.stage === 'opening' && !needsSession);
         if (canQuery) request(query);
@@ -859,7 +859,8 @@ export class ClientSession {
   private onPresence(presence: MessageOf<'presence'>): void {
     const { position, people } = presence;
     const keyOf = ({ person, nick, profile }: Presence) => (profile ? `profile ${person}` : person || nick);
-    // A person can be listed twice only if one update spans several messages, so build the deduplication set only in that case.
+    // A person can be listed twice only if one presence update is split over several messages, so build the set for
+    // deduplication only then.
     if (this.presence?.first.edition !== presence.edition) this.presence = { first: presence };
     else this.presence.reported ??= new Set(this.presence.first.people.map(keyOf));
     const outside = presence.outside && { outside: true };

@@ -266,7 +266,7 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
   return answerLines(answer).filter((line) => !known.includes(line));
 }
 
-/** The label that is shown before an inbox item's message. @param timeOf formats the time of a message */
+/** The label that is shown before an inbox item's message. The function `timeOf` formats a message's time. */
 export function itemLabel(item: InboxItem, timeOf: (time: number) => string): string {
   const { reason, message, unread, remindAt = 0 } = item;
   if (reason === 'conversation') return formatUnreadMessages(item);

@@ -7,10 +7,10 @@ import { plainOf } from './markdown';
 import { nameOf, withMentionNames } from './names';
 import type { Ignored } from './relevance';
 
-/** Only the start of a message is parsed, because quotations are drawn with every frame. */
+/** Only this many UTF-16 units at the start of a message are parsed for its one-line excerpt, because that is done on every redraw. */
 const PARSED_UNITS = 512;
 
-/** A quotation with display names, and without Markdown syntax. */
+/** Returns a one-line excerpt of a message, with display names for mentions, and without Markdown syntax. */
 export function plainQuotation(
   { profiles, ignored }: { readonly profiles?: ProfileLookup | undefined; readonly ignored?: Ignored },
   index: number,

@@ -38,7 +38,11 @@ export function newGatewaySecret(): Uint8Array {
   return randomBytes(SECRET_BYTES);
 }
 
-/** Creates the secret file atomically, so concurrent calls are safe. @returns false if it exists already @throws ConfigError */
+/**
+ * Creates the secret file atomically, so concurrent calls are safe.
+ * @returns false if the file exists already
+ * @throws ConfigError if it cannot be written
+ */
 export function makeGatewaySecret(file: string, secret = newGatewaySecret()): boolean {
   if (existsSync(file)) return false;
   refuseOldName(file);
@@ -85,7 +89,7 @@ export function sealingKeyOf(secret: Uint8Array): Uint8Array {
   return derived(secret, 'synod single sign-on');
 }
 
-/** Reads the OpenID Connect client secret. Only gateways need it. @throws ConfigError */
+/** Reads the OpenID Connect client secret, which only gateways need. Throws a `ConfigError` if its file is unusable. */
 export function readClientSecret({ clientSecretFile: file }: OidcConfig): string {
   const remedy = 'put the client secret from the identity provider into it';
   const secret = textOf(file, remedy).trim();

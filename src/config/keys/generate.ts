@@ -82,7 +82,7 @@ export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void
   });
 }
 
-/** Runs `change` while holding the lock file of the keys folder. @throws ConfigError if another process holds it */
+/** Runs `change` while holding the lock file of the keys folder. Throws a `ConfigError` if another process holds the lock. */
 async function locked(config: ClusterConfig, change: () => Promise<void>): Promise<void> {
   const lock = changeLock(config);
   try {
@@ -113,7 +113,7 @@ function clientFields({ balancers, url }: ClusterConfig, keys: PublicKeys): Pick
   return { balancer: { address, ...(others.length > 0 && { others }), publicKey: keys.get(BALANCER) ?? '' }, url };
 }
 
-/** Updates this host's client key file after the balancer addresses or the web app's URL changed. @throws ConfigError */
+/** Updates this host's client key file after the balancer addresses or the web app's URL changed. May throw a `ConfigError`. */
 export function updateAddresses(config: ClusterConfig): Promise<void> {
   return locked(config, () => updateClientFile(config, readPublicKeys(config, [BALANCER])));
 }

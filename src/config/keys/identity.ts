@@ -86,8 +86,8 @@ export function resetIdentityIn(chat: KeyTarget, file: string): void {
  * link's code, so that a retry after a crash, or a second process, gets the same key, and no later link deletes it.
  */
 export function makeIdentityForLink(chat: KeyTarget, file: string, code: string): void {
-  // Others may know the code, for example of a join link. Include the chat in the path, so that a link forged with the
-  // same code cannot reach this key or any other.
+  // Others may know the link's code, for example if it is a join link. Include the chat in the file's path, so that a
+  // forged link with the same code cannot make the client use this key for another chat.
   const made = beside(file, `${chat.isUnconfirmed ? chatIdOf(chat) : chat.cluster} ${encodeURIComponent(code)}`);
   readOrMakeIdentity(made);
   dropIdentityForLink(chat, file);
@@ -102,7 +102,7 @@ export function dropIdentityForLink(chat: KeyTarget, file: string): void {
   for (const other of chatKeyFiles(file, chat)) rmSync(other, { force: true });
 }
 
-/** Reads the key, or creates one. @throws ConfigError if that fails, or if others may read the file */
+/** Reads the user's key, or creates one. Throws a `ConfigError` if that fails, or if other users may read the file. */
 export function readOrMakeIdentity(file: string): Signer {
   if (!existsSync(file)) makeIdentity(file);
   const text = textOf(file, 'it was deleted while being created; run the command again');

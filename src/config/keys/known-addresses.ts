@@ -42,8 +42,8 @@ export class KnownAddresses {
   }
 
   /**
-   * Whether this is an unconfirmed chat that has never reported its addresses, which means that no login there has
-   * succeeded.
+   * Whether this chat is known only from a link (it is unconfirmed), and has never reported its addresses. That means
+   * that no login there has succeeded yet.
    */
   get isNew(): boolean {
     return this.source === 'unconfirmed' && this.reported === this.given;

@@ -35,7 +35,7 @@ import { lockOut, remove } from './people';
 
 /** How many revoked tokens of a bot the state remembers. */
 const KEPT_TOKENS = 16;
-/** The maximum number of rooms named in a bot's query row. With all of them, the result could exceed the size of a network message. */
+/** The query result for a bot names at most this many of its rooms. Naming all could exceed the size of a network message. */
 const NAMED_ROOMS = 8;
 /** Over time, a member may create this many times `botsPerMember` bots. Removed bots count too, because their names stay reserved. */
 const BOT_NAMES_FACTOR = 4;
@@ -164,8 +164,9 @@ function refuseNew({ state, actor }: Request, existing: Person | undefined, nick
 }
 
 /**
- * `rooms`: the bot's first rooms that the sender may read; `moreRooms`: how many others it is in. `hasToken` is false after its
- * owner was removed or recovered. An imported bot has no `owner`. `lastUse`: when it last connected or disconnected; 0 if never.
+ * A bot's row in a query result. `rooms` has the first few of the bot's rooms that the sender may read, and `moreRooms`
+ * counts the others. `hasToken` is false after the owner was removed or their account was recovered. An imported bot has
+ * no `owner`. `lastUse` is when the bot last connected or disconnected, or 0 if it never has.
  */
 const BOT_ROW = {
   name: text,

@@ -41,11 +41,11 @@ const inviteGuest = command(
     const refusal =
       refuseEndDate(application, until) ??
       (endDate && until > endDate ? requireAdmin(state, actor, 'extend-guests') : undefined) ??
-      // Any member may invite a guest to a public room, because they could as well invite a member, who can read all
-      // public rooms.
+      // Any member may invite a guest to a public room. That reveals nothing new, because they could also invite the same
+      // person as a member, who can read all public rooms.
       (room.options.includes('invite-only') ? refuseGuestIn(state, actor, room) : undefined) ??
-      // If single sign-on is required, only admins invite guests. A member could otherwise invite themselves, and keep
-      // access after the identity provider has disabled them.
+      // If single sign-on is required, only admins may invite guests. Otherwise a member could create a guest account for
+      // themselves, and keep access with it after the identity provider has disabled them.
       (signInRules(state).isRequired ? requireAdmin(state, actor, 'invite-guests') : undefined) ??
       (known?.state === 'invited' && !isIn ? refuseAdding(state, actor, known, room) : undefined) ??
       inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);

@@ -78,13 +78,13 @@ const vouch = gatewayCommand(
     key: PersonKey,
     device: Name,
     /**
-     * To link an existing account, the hash of a code that its device has registered with `invite`. This proves the
-     * owner's consent, since a gateway could know the public `key` without it.
+     * Needed to link an existing account: the hash of a one-time code that the account's device has registered with the command `invite`.
+     * It proves that the owner consents. The device's `key` alone would not, because it is public and any gateway may know it.
      */
     consent: textTo(32),
     /** A verified address in lower case, or ''. */
     email: EmailAddress,
-    /** Whether the address is in an allowed domain. That matters only at the first sign-in. */
+    /** Whether the e-mail address is in a domain that may join the chat. This is checked only at the person's first sign-in. */
     mayJoin: flag,
     username: Name,
     name: Name,
@@ -342,8 +342,8 @@ const reportCheck = gatewayCommand(
 );
 
 /**
- * Suspends a person whom the identity provider refuses. Each credential of theirs and of their bots is locked
- * separately, so that the person's next sign-in does not also let a thief back in.
+ * Suspends a person whom the identity provider refuses. Each of their credentials, and of their bots' credentials, is marked as suspended
+ * individually. The person's next sign-in then restores only the device that signs in, and not a thief's.
  */
 function suspend(application: Application, person: Person): void {
   const { state } = application;

@@ -122,7 +122,8 @@ const inviteByMail = command(
   { nick: text, email: EmailAddress, firstRoom: optional(Name) },
   (request, { nick, email, firstRoom = '' }): Result => {
     const { state, author } = request;
-    // The invitation needs a hash before its code exists. No code matches this placeholder, which `mail-code` replaces.
+    // The invitation must be stored with the hash of a code, but the gateway generates the code later. So store a
+    // placeholder hash that no code matches, until the command `mail-code` replaces it.
     const hash = sha256(new TextEncoder().encode(`no code ${author.session} ${author.seq}`)).slice(0, 32);
     const refusal = refuseTransactionalMail(request, email) ?? inviteAs(request, 'member', nick, hash, ' by mail');
     if (refusal) return refusal;
@@ -178,8 +179,8 @@ const mailCode = gatewayCommand(
 
 /**
  * A gateway reports the result of sending a mail. `id` identifies the contact method or the transactional mail. `ended`
- * has the positions of the notifications that the mail covered. For a page, `time` identifies the step of the
- * escalation.
+ * lists the notifications that the mail included, by the log positions of their messages. If the mail was a page for an
+ * urgent message, `time` identifies the step of the escalation.
  */
 const mailed = gatewayCommand(
   'mailed',

@@ -66,8 +66,8 @@ const MAX_LISTED_ERASURES = 256;
 const ERASURE = { person: count, position: count };
 
 /**
- * The people who were erased most recently. Clients subscribe to this list, because no record says in which rooms a
- * person wrote, so not all of those rooms can get an event.
+ * The people whose data was erased most recently. Clients subscribe to this list to remove those people's messages from the screen. An
+ * event in each affected room would not be enough, because the state does not record in which rooms a person has written.
  */
 export const ErasedPeople = singleRow('erasures', record({ latest: listOf(record(ERASURE), MAX_LISTED_ERASURES) }), {
   latest: [],
@@ -89,7 +89,7 @@ const setRole = adminCommand(
   },
 ).publish('make somebody an admin or a member; for admins');
 
-/** Makes a person an admin or a member. @returns the text for the audit room */
+/** Makes a person an admin or a member, and returns the text to record in the audit room. */
 export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
   const { state } = application;
   // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
@@ -164,7 +164,7 @@ function removeWithLinks(request: Request, person: EditablePerson, text: string)
   return remove(request, person, text);
 }
 
-/** Removes a person from the chat. @returns the text for the audit room */
+/** Removes a person from the chat, and returns the text to record in the audit room. */
 export function remove(request: Request, person: EditablePerson, text: string): string {
   const { application, state, author } = request;
   if (isWorkingBot(state, person) && person.inviter !== request.person.key)

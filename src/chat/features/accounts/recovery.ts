@@ -84,8 +84,8 @@ export function suspendSuspects(application: Application, victim: Person, recove
   const { tree, ended, unknown, since, wasAdmin } = suspectsOf(state, victim, recovery);
   if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended, since);
   application.work.chargeScan(recovery.by?.owner ?? victim.key, tree.length);
-  // The recovery revokes the victim's own bots, but not those that an admin has taken over. Revoke those too if that
-  // admin is a suspect.
+  // The recovery revokes the tokens of the victim's own bots, but not of former bots that an admin has taken over. Revoke
+  // those too if that admin is suspected of being the thief.
   const suspects = new Set(tree.map((row) => holderOf(state, row)).filter((key) => key !== victim.key));
   for (const row of tree.filter((one) => !one.isRevoked && holderOf(state, one) === victim.key)) {
     const bot = state.people.get(row.owner) as Person;

@@ -35,7 +35,7 @@ export function hasJustPaged({ calledAt }: AlertCard, monotonicTime: number): bo
   return calledAt !== undefined && monotonicTime < calledAt + HOUR_MS;
 }
 
-/** Returns why a card's page must be held back; undefined if it may page now. @param now the log's monotonic clock */
+/** Returns why a card's page must be held back, or undefined if it may page now. `now` is on the log's monotonic clock. */
 export function whyHeld(state: ChatState, card: AlertCard, recipients: PageRecipients, now: number) {
   const { author } = card;
   if (recipients.people.length + recipients.groups.length === 0) return undefined;
@@ -74,8 +74,8 @@ export function onCardResolved(application: Application, card: AlertCard): void 
 }
 
 /**
- * The cards whose held pages may now be sent, oldest first: other alerts have stopped paging, or the sender is under
- * the hourly limit again.
+ * Returns the alert cards whose page was held back and may now be sent, oldest first. That is the case once the sender's
+ * other alerts have stopped paging, or the sender is under the hourly limit again.
  */
 export function dueEscalations(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
   const cards = state.table(AlertCards).find('held', 1);

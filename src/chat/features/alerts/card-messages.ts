@@ -60,7 +60,7 @@ interface Changes {
   readonly news: readonly Alert[];
 }
 
-/** Reads a card's alerts, and marks their changes as shown. @param by the nick of the person who resolves the card */
+/** Reads a card's alerts, and marks their changes as shown. `by` is the nick of the person who resolves the card by hand, if any. */
 function takeChanges({ state, time, monotonicTime, work }: Application, before: AlertCard, by?: string): Changes {
   const all = state.table(Alerts).ofMessage(before).sort(byImportance);
   work.chargeScan(state.personNumbered(before.author)?.key ?? '', all.length);
@@ -104,7 +104,7 @@ function botDetail(state: ChatState, author: number): true | undefined {
 }
 
 /**
- * Posts the message of a new card, whose `index` must be the room's next one.
+ * Posts the message of a new alert card. The card's `index` must be the room's next message index.
  * @param end a last line to append to the text
  * @returns the message's text
  */

@@ -22,8 +22,8 @@ const MAX_DISK_EVENTS = 64;
 export const ReportDiskEvent = typed('incident', DISK_EVENT_FIELDS);
 
 /**
- * The reported disk events. `at` is the time of the report, on the log's monotonic clock. Members cannot add rows,
- * except for one unacknowledged revert.
+ * The disk events that servers have reported. `at` is the time of the report, on the log's monotonic clock. Members
+ * cannot fill this table: the most that they can cause is one unacknowledged report of a reverted disk.
  */
 export const DiskEvents = table('incidents', {
   row: record({ ...DISK_EVENT_FIELDS, at: count, isAcknowledged: flag }),
@@ -41,8 +41,8 @@ export function applyDiskEvent(application: Application, { id, kind, text }: Dis
   const diskEvents = state.table(DiskEvents);
   if (diskEvents.has(id) || work.isSpent) return;
   const all = diskEvents.rows();
-  // If the table is full, drop a repair first. An acknowledged loss is kept longer, because its server would report it
-  // again.
+  // If the table is full, drop a repair first. A loss of data is kept longer, even if it was acknowledged, because its
+  // server would report it again if the row were gone.
   const oldest = all.find((one) => one.kind === 'repair') ?? all.find((one) => one.isAcknowledged) ?? all[0];
   if (oldest && all.length >= MAX_DISK_EVENTS) diskEvents.delete(oldest.id);
   diskEvents.put({ id, kind, text: shorten(text, state.limits.textBytes), at, isAcknowledged: false });
@@ -64,7 +64,7 @@ function tellOf(application: Application, { id, kind, text }: DiskEvent, state: 
   else if (state === 'firing') tellAdmins(application, message);
 }
 
-/** The unacknowledged disk events, without repairs that are too old to show. @param now the log's monotonic clock */
+/** Returns the unacknowledged disk events, without repairs that are too old to show. `now` is on the log's monotonic clock. */
 export function openDiskEvents(state: ChatState, now: number): readonly DiskEvent[] {
   return state
     .table(DiskEvents)
@@ -87,8 +87,8 @@ const acknowledge = adminCommand('acknowledge-incidents', {}, ({ application }):
 }).publish('take the losses, reverts and repairs of disks off the health notices; for admins');
 
 /**
- * Acknowledges one disk event. `shown` is its text in the query `health`, so an event that the admin has not seen stays
- * open.
+ * The command that acknowledges one disk event. `shown` is the event's text as the query `health` has shown it to the
+ * admin, so that an event which the admin has not seen is not acknowledged by accident.
  */
 const acknowledgeOne = {
   ...adminCommand('acknowledge-incident', { shown: text }, ({ application }, { shown }): AdminResult => {

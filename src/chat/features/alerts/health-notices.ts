@@ -38,7 +38,7 @@ export type HealthNotice = Of<typeof HealthNotice>;
  * (0 for a new notice), so a duplicate does nothing.
  */
 const CHANGE = { key: Label, after: count, announced: Announced, text };
-/** Sends `text` to all admins. Only rounds from before `VERSION_0_5` have this entry. */
+/** The log entry that sends `text` to all admins. It occurs only in rounds that were written before `VERSION_0_5`. */
 export const Announce = typed('announce', CHANGE);
 export const AnnounceAlerts = typed('announce-alerts', { ...CHANGE, ...ALERT_REPORT });
 export type AnnounceAlerts = Of<typeof AnnounceAlerts>;
@@ -94,7 +94,7 @@ export function applyBackupReport(state: ChatState, { subject, problem, isOnData
   reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
 }
 
-/** Returns each backup's latest report, with the age of its last success. @param now the log's monotonic clock */
+/** Returns each backup's latest report, with the age of its last success. `now` is on the log's monotonic clock. */
 export function backupHealthOf(state: ChatState, now: number): readonly BackupHealth[] {
   const reports = state.table(BackupReports).rows();
   return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {

@@ -24,8 +24,8 @@ import { applyReport } from './reports';
 
 export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
 /**
- * The interval between checks of a heartbeat. A leader tests every 10 s whether a sweep is due, so checks are at most
- * 35 s apart while the cluster works.
+ * The interval between two checks of a heartbeat. The leader tests every 10 s whether a sweep is due, so two checks are
+ * at most 35 s apart while the cluster works.
  */
 const LOOK_MS = 25_000;
 const OUTAGE_MS = 45_000;
@@ -92,8 +92,8 @@ export function isHeartbeat(state: ChatState, sender: PersonKey, { type }: Sent)
 }
 
 /**
- * Counts a webhook's post as a heartbeat, and posts nothing. It is refused while the webhook could not post the
- * heartbeat's alert, so that the sender does not rely on a broken check.
+ * Counts a webhook's post as a heartbeat, instead of posting it. The request is refused while the webhook may not post in
+ * its room, because the alert about a missing heartbeat could not be posted either, and the sender must not rely on it.
  */
 export function takeHeartbeat(application: Application, sender: PersonKey, { alerts }: Sent): Refusal | undefined {
   const { state, time } = application;
@@ -159,8 +159,8 @@ function afterLook(row: Heartbeat, { time, monotonicTime }: Now): Heartbeat {
 }
 
 /**
- * Checks all waiting heartbeats, and fires alerts for the overdue ones. What exceeds the round's work budget is left to
- * the next sweep, which follows at once.
+ * Checks all waiting heartbeats, and fires alerts for the overdue ones. Heartbeats that do not fit into the round's work
+ * budget are left to the next sweep, which follows at once.
  */
 export function lookAtHeartbeats(application: Application): void {
   const { state, monotonicTime, work } = application;

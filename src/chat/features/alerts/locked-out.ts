@@ -21,8 +21,8 @@ import { Heartbeats, hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
 const REPLY = 'This message pages nobody any more, because its sender has lost access.';
 
 /**
- * Stops the pages and pauses the heartbeats of these accounts. What exceeds the round's work budget is left to a sweep,
- * which follows at once.
+ * Stops the pages and pauses the heartbeats of these accounts. Accounts that do not fit into the round's work budget are
+ * left to a sweep, which follows at once.
  */
 export function endPagesOf(application: Application, accounts: readonly Person[]): void {
   const { state } = application;
@@ -45,7 +45,7 @@ function isLeftToSweep(application: Application): boolean {
   return application.work.isSpent;
 }
 
-/** Ends an account's urgent messages and held alerts. @returns how many of them were alert cards */
+/** Ends the paging for an account's urgent messages, and cancels its held-back pages. Returns how many of them were for alert cards. */
 function stopPaging(application: Application, { number }: Person): number {
   const { state } = application;
   const cards = state.table(AlertCards);

@@ -80,7 +80,7 @@ export function usedBy(state: ChatState, declaration: TableDeclaration, author: 
   return person ? usedByBudget(state, declaration, person.key) : state.table(declaration).usedBy(author);
 }
 
-/** Whether a card is open, or was resolved so recently that an alert which fires again should reuse it. */
+/** Whether a card has firing alerts, or was resolved so recently that an alert which fires again should reuse the card. */
 function isLive(card: AlertCard | undefined, monotonicTime: number): card is AlertCard {
   return card !== undefined && monotonicTime < (card.resolvedAt ?? monotonicTime) + FLAPPING_MS;
 }
@@ -249,8 +249,8 @@ class ReportReader {
   }
 
   /**
-   * Handles an alert for which the table has no space. Its repetitions would look like new alerts, so the summary card
-   * only says that there are more alerts, and pages at most once an hour.
+   * Handles an alert that cannot be stored because the table is full. Without a row, repeated reports of the alert cannot
+   * be told from new alerts. So the summary card only says that there are more alerts, and pages at most once an hour.
    */
   private countWithoutRow(event: AlertEvent): void {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
@@ -269,8 +269,8 @@ class ReportReader {
   }
 
   /**
-   * Chooses the card for the report's new alerts: an open card with the report's key or with one of its alerts, else a
-   * new card, else the summary card.
+   * Chooses the card for the report's new alerts. The first choice is an open card that has the report's `cardKey` or one
+   * of its alerts, the second is a new card, and the last is the summary card.
    */
   private cardForNewAlerts(): AlertCard {
     const { card: content, alerts, cardKey = alerts[0]?.key ?? SUMMARY } = this.report;
@@ -342,8 +342,8 @@ function publish(
 }
 
 /**
- * Returns whom a card should page now, if anybody. New alerts page nobody if they join an ongoing outage that has paged
- * within the last hour.
+ * Returns whom a card should page now, if anybody. New alerts page nobody if they are added to a card that is still
+ * firing, and that has paged within the last hour.
  */
 function recipientsOfCard(
   { state, monotonicTime }: Application,

@@ -26,8 +26,8 @@ export const DeviceLinks = table('deviceLinks', {
 });
 
 /**
- * Returns how a device linked the person's single sign-on identity; undefined if they have none, or their account was
- * created with it.
+ * Returns the record of how the person's single sign-on identity was linked from one of their devices. Returns undefined
+ * if they have no such identity, or if their account was created by signing in with it.
  */
 export function deviceLinkOf(state: ChatState, person: PersonKey) {
   if (!state.isEnabled(VERSION_0_5) || !state.table(Identities).has(person)) return undefined;

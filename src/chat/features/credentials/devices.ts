@@ -56,8 +56,9 @@ function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultN
 // ---- Removing -----------------------------------------------------------------------------------------------------
 
 /**
- * Selects credentials to remove. `device` is an ID, name or key, or `*` for all other devices. Of the credentials that
- * were created with it, those older than `since` (milliseconds since the epoch) and those listed in `keep` are spared.
+ * The fields that select credentials to remove. `device` is a credential's ID, name or key, or `*` for all devices but
+ * the sender's. Credentials that were created with the selected one are removed too, unless they are older than `since`
+ * (milliseconds since the epoch) or listed in `keep`.
  */
 const SELECTION = { device: text, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
 
@@ -94,8 +95,8 @@ function removedMakersOf(
 }
 
 /**
- * Returns the selected credentials as `roots`, and with everything that was created with them as `tree`. Revoked ones
- * count, because a thief may have signed out.
+ * Returns the selected credentials as `roots`. `tree` has these and all credentials that were created with them. Revoked
+ * credentials are included, because a thief may have signed out.
  */
 function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: ValuesOf<typeof SELECTION>) {
   const { device: wanted, since = 0, keep = [] } = selection;
@@ -158,8 +159,8 @@ function askForRecovery({ application, state, person: { key, nick } }: Request, 
 }
 
 /**
- * Sends a security notice if a device that signs out leaves working links, bots or accounts behind. A thief who signs
- * out would otherwise leave no device for the owner to notice.
+ * Sends a security notice if a device signs out while links, bots or accounts that it has created still work. Otherwise a
+ * thief could create those and sign out, and the owner would see no unknown device in their list.
  */
 function reportLeftovers(request: Request, device: string): void {
   const { application, state, person, credential } = request;
@@ -200,9 +201,9 @@ function disownIdentity({ application, state, person }: Request, stolen: readonl
 }
 
 /**
- * Handles an e-mail address that one of the removed credentials has set, since a thief could keep receiving messages
- * there. A recently set address is deleted, unless the person says that nothing was stolen. Otherwise the person is
- * asked to check it.
+ * Handles an e-mail address that was set with one of the removed credentials, since a thief could keep receiving messages
+ * there. A recently set address is deleted, unless the person says that nothing was stolen. In all other cases, the
+ * address stays and the person is asked to check it.
  */
 function disownMailMethod(
   { application, state, person }: Request,
@@ -226,8 +227,8 @@ function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
 }
 
 /**
- * Whether the sender's credential has only the scope `chat`. It may not list what the person has created, which
- * includes invitees and join links.
+ * Whether the sender's credential is restricted to chatting (scope `chat`). Such a credential may not list what the
+ * person has created, because that includes invitees and join links.
  */
 function onlyChats({ state, actor }: QueryContext): boolean {
   return state.credentialWithKey(actor.device)?.scope === 'chat';

@@ -80,15 +80,16 @@ export function traceTheft(state: ChatState, roots: readonly Credential[], scope
     const isRecent = previous?.kind === 'demotion' && previous.time >= scope.grantsSince;
     return grant.kind === 'promotion' && isRecent && suspects.has(previous.by);
   };
-  // Spare the webhooks of somebody whom the thief only promoted: they can read nothing, and may carry alerts.
+  // Spare the webhooks of a person whom the thief has only promoted. A webhook can read nothing, and suspending it could
+  // silence real alerts.
   const descendants = new Set(followTheft(state, roots, scope, () => true));
   const isSpared = (row: Credential) => state.people.get(row.owner)?.role === 'webhook' && !descendants.has(row);
   return followTheft(state, roots, scope, undoesOwnDemotion).filter((row) => !isSpared(row));
 }
 
 /**
- * Follows parents and grants from `roots`, like `traceTheft`, but makes no exceptions besides the grants for which
- * `isHarmless` is true.
+ * Returns the credentials that can be reached from `roots` by following which credential created which, and which gave rights to whom.
+ * Unlike `traceTheft`, it makes no exceptions, other than ignoring the grants for which `isHarmless` is true.
  */
 export function followTheft(
   state: ChatState,

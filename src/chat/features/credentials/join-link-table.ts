@@ -36,7 +36,10 @@ export function statusOfLink(state: ChatState, link: Credential) {
   return link.usesLeft === 0 ? 'used up' : state.isUsable(link) ? 'open' : 'expired';
 }
 
-/** The keys of the rooms that a newcomer starts in. A link does not open a room that was made private after its creation. */
+/**
+ * The keys of the rooms that a person who joins with this link starts in. Rooms that have become private since the link
+ * was created are left out.
+ */
 export function roomsOfLink(state: ChatState, { rooms }: JoinLink): readonly string[] {
   return rooms.flatMap(({ room, wasPrivate }) => {
     const options = state.roomsByKey.get(room)?.options;

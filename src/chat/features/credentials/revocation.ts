@@ -22,7 +22,7 @@ import { JoinLinks } from './join-link-table';
  */
 const MAX_NAMED_ACCOUNTS = 20;
 
-/** Revokes a credential permanently, and ends its sessions. @param refusal the reason sent to those sessions */
+/** Revokes a credential permanently, and ends its sessions. `refusal` is the reason that is sent to their clients. */
 export function revoke(application: Application, row: Credential, refusal?: Refusal): void {
   const { state } = application;
   if (isOneTimeCode(row)) return cancelLink(application, state.editPerson(row.owner));
@@ -109,8 +109,8 @@ export function accountsIn(state: ChatState, victim: Person, all: readonly Crede
 }
 
 /**
- * Returns the people whose latest account recovery was made with one of `rows`. The thief may have used the recovery
- * link, and such a device cannot be told from the real owner's.
+ * Returns the people whose latest account recovery was started with one of the suspect credentials `rows`. The thief may
+ * have used the recovery link, and a device that joined with it cannot be told apart from one of the real owner's.
  * @param since when the theft began, in milliseconds since the epoch
  */
 export function recoveredWith(

@@ -32,8 +32,8 @@ import { JoinLinks, roomsOfLink } from './join-link-table';
 import { revoke } from './revocation';
 
 /**
- * How many offline devices with the same name are kept when a new one signs in. A browser that is cleared every day
- * leaves one behind each time.
+ * When a device signs in, at most this many offline devices with the same name are kept. A browser whose storage is
+ * cleared every day would otherwise add a device each day.
  */
 export const MAX_NAMESAKES = 16;
 
@@ -141,8 +141,8 @@ export function refuseDevice(
 }
 
 /**
- * Refuses a new credential if the person has had too many in total. Revoked rows are never deleted, so the limit is
- * enforced when adding; revoking is then always possible.
+ * Refuses a new credential if the person has reached the limit on credentials ever added, including revoked ones. The
+ * rows of revoked credentials are never deleted. The limit is enforced when adding, so that revoking is always possible.
  */
 export function refuseNewKey(state: ChatState, { key, keyLimit }: Person, promised = 0): Refusal | undefined {
   const table = state.table(Credentials);
@@ -193,8 +193,8 @@ export function addDevice(
 }
 
 /**
- * Removes a joining invitee from the private rooms that their inviter can no longer read, since the inviter could be
- * using the link.
+ * When an invitee joins, removes them from the private rooms that their inviter can no longer read. The inviter knows the
+ * invitation link, and could be using it to get back into those rooms.
  */
 function withdrawLostRooms(application: Application, person: EditablePerson): void {
   const { state } = application;

@@ -36,12 +36,12 @@ export function refusePicture({ type, bytes }: Pick<StoredFile, 'type' | 'bytes'
   return bytes > MAX_PICTURE_BYTES ? refuse('picture-too-large', MAX_PICTURE_BYTES) : undefined;
 }
 
-/** The file of a person's photo, or without `owner` that of the chat's icon. */
+/** Returns the file with the photo of `owner`, or the file with the chat's icon if `owner` is omitted. */
 export function pictureOf(state: ChatState, owner?: PersonKey): StoredFile | undefined {
   return state.table(Files).get(owner ? state.table(Profiles).of(owner).photo : state.table(Branding).of().icon);
 }
 
-/** Replaces or removes a person's photo, or without `owner` the chat's icon, and deletes the previous file. */
+/** Replaces or removes the photo of `owner`, or the chat's icon if `owner` is omitted. The previous file is deleted. */
 export function replacePicture(state: ChatState, file: StoredFile | undefined, owner?: PersonKey): undefined {
   const previous = pictureOf(state, owner);
   if (previous) state.table(Files).delete(previous.id);

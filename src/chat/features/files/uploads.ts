@@ -73,7 +73,7 @@ export function contentChunks({ bytes, chunkBytes }: Pick<StoredFile, 'bytes' | 
   return Math.ceil(bytes / chunkBytes);
 }
 
-/** The length of a chunk in bytes; 0 if the file has no such chunk. @param index starts at 1 */
+/** The length in bytes of a file's chunk with this index, counted from 1; 0 if the file has no such chunk. */
 export function lengthOfChunk(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'chunkBytes'>, index: number): number {
   const { bytes, previewBytes, chunkBytes } = file;
   if (index > contentChunks(file)) return index === contentChunks(file) + 1 ? previewBytes : 0;
@@ -192,7 +192,7 @@ export const uploads = feature({
   access: { guests: ['upload', 'cancel-upload', 'share'], webhooks: ['upload', 'cancel-upload', 'share'] },
 });
 
-/** Adds a file that has no chunks yet. @param sender undefined for an imported file whose sender has no account */
+/** Adds a file that has no chunks yet. `sender` is undefined for an imported file whose sender has no account. */
 export function beginFile(
   { state, monotonicTime }: Application,
   file: Pick<StoredFile, 'id' | 'bytes' | 'previewBytes' | 'chunkBytes'>,

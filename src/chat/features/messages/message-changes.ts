@@ -54,7 +54,8 @@ export function applyEdit(request: Request, room: Room, index: number, text: str
   const { application, state, person, actor } = request;
   const found = checkedMessage(request, room, index);
   if ('code' in found) {
-    // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
+    // Even a refused edit stays in the log. This edit is for a deleted message, and its text probably resembles the
+    // deleted text, so schedule an erasure from disk.
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
     return found;
   }
@@ -185,7 +186,7 @@ export const messageChanges = feature({
     }),
     // The tombstone that replaces a deleted message in the history. Never in the log.
     messageKind('deleted', 'posted', REPLY_DETAILS),
-    // The entry that links a reply to the root of its thread in the history's index. Never in the log.
+    // In the history's index, this event links a reply to the first message of its thread. It never appears in the log.
     event('reply', {
       details: { replyIndex: count },
       format: ({ nick, target }) => `${nick} replied to message ${target}`,

@@ -59,8 +59,9 @@ const DETAILS = {
 const POST_FIELDS = { kind: PostKind, tags, ...REPLY_FIELDS, recipients: Recipients };
 
 /**
- * The client-side form of a message to a room or conversation. On the wire, consecutive ones are batched into one command.
- * If `room` is an ID, `roomName` is what the author saw. A restarted client shows the post there, and servers ignore it.
+ * The form in which a client creates a message to a room or conversation. On the wire, consecutive messages are batched
+ * into one command. If `room` is an ID, `roomName` is the room's name as the author saw it. Servers ignore that field; a
+ * restarted client uses it to show the pending post in the right room.
  */
 export const Say = typed('say', { room: nameOrId, text, ...POST_FIELDS, roomName: optional(Name) });
 
@@ -136,7 +137,10 @@ export function refuseTarget(state: ChatState, sender: Person, key: string, { ta
   return refuse('no-such-message', state.nameFor(sender.key, key), messages, target);
 }
 
-/** Refuses somebody who may not post this message. A reply that stays in its thread needs fewer rights than one that the room shows. */
+/**
+ * Refuses a sender who may not post this message. A reply that appears only in its thread needs fewer rights than a
+ * message that appears in the room.
+ */
 export function refuseSender(state: ChatState, room: Room, actor: Actor, { target, inRoom }: ReplyFields): Result {
   const staysInThread = target !== undefined && !inRoom && !hasExpiredAlone(state, room, target);
   return (staysInThread ? refuseResponse : refuseInRoom)(state, room, actor);

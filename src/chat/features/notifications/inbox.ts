@@ -27,7 +27,7 @@ const MAX_READ = 50;
 const TRIM_STEP = 32;
 /** A message with more recipients than this is split into several rows, so that removing one recipient stays cheap. */
 const RECIPIENTS_PER_ROW = 32;
-/** The recipient that stands for all members of the room. */
+/** The special recipient ID that stands for all members of the room, for a mention of `@channel`. */
 export const WHOLE_ROOM = 0;
 /** How many messages of one author are remembered because they mention people outside the room, and for how long. */
 const MAX_OUTSIDE_MENTIONS = 16;
@@ -144,8 +144,8 @@ function addRecipients(state: ChatState, item: Omit<Item, 'part'>, firstPart: nu
     const addressed = to.filter((one) => allAddressed.has(one));
     inbox.put({ ...item, part: firstPart + part, to, late, addressed });
   }
-  // Trim the recipients' inboxes. People who share a row tend to drop it together, so collect them and write each row
-  // once.
+  // Trim the recipients' inboxes. Recipients who share a row often drop it at the same time, so collect the removals and
+  // write each row only once.
   const dropped = new Map<Item, number[]>();
   for (const person of item.to.filter((one) => inbox.count('recipient', one || item.room) % TRIM_STEP === 0))
     for (const row of rowsToTrim(state, person, item.room)) pushTo(dropped, row, person);
@@ -196,8 +196,8 @@ function rowsToTrim(state: ChatState, recipient: number, room: string): readonly
 }
 
 /**
- * Chooses `count` unread messages to evict from an inbox: first replies without mentions, which their threads still
- * count as unread, then messages of bots, then the rest. Within each kind, it evicts from whoever sent the most.
+ * Chooses `count` unread messages to evict from an inbox. Replies without mentions go first, because their threads still show them as
+ * unread; then messages of bots; then the rest. Within each of these classes, messages of the most frequent sender go first.
  */
 function chooseToEvict(oldestFirst: readonly Item[], count: number): readonly Item[] {
   const items = oldestFirst.toSorted((a, b) => Number(a.hasMentions) - Number(b.hasMentions));

@@ -82,8 +82,8 @@ const ContactMethod = record({
   device: PersonKey,
   ...DESTINATION,
   /**
-   * The channel. For `mail` (ADR 82), `endpoint` is the e-mail address, the keys are empty, and `device` is a key that
-   * no credential can have.
+   * The kind of contact method. For `mail` (ADR 82), `endpoint` is the e-mail address, the encryption keys are empty, and
+   * `device` is a placeholder key that no credential can have.
    */
   form: oneOf(['web', 'irc', 'irc-redact', 'mail']),
   /**
@@ -106,13 +106,16 @@ export function isMailMethod({ form }: ContactMethod): boolean {
 
 export const Subscriber = record({
   person: PersonKey,
-  /** On which device and when (log time) the person was last active. `on`: false once they have put that device away. */
+  /** On which device the person was last active, and when by the log's clock. `on` becomes false when they stop using that device. */
   active: record({ session: textTo(16), device: textTo(43), at: count, on: flag }),
   subscriptions: listOf(ContactMethod, MAX_CONTACT_METHODS_OF_ONE + 1),
 });
 export type Subscriber = Of<typeof Subscriber>;
 
-/** The gateway that sends pushes. `vapid`: its public signing key. Notifications were added for all messages up to `position`. */
+/**
+ * The gateway that currently sends the push notifications. `vapid` is its public signing key. It has queued the
+ * notifications for all messages up to the log position `position`.
+ */
 export const PushSender = singleRow('pushSender', record({ session: textTo(16), vapid: textTo(87), position: count }), {
   session: '',
   vapid: '',
@@ -151,7 +154,7 @@ function newContactMethod(state: ChatState) {
   return { number: state.newNumber(), through: state.position, failures: 0, retryAt: 0, notifications: [] };
 }
 
-/** Replaces a person's e-mail contact method by one with an empty queue. @param endpoint the address; '' for none */
+/** Replaces a person's e-mail contact method by one with an empty queue. `endpoint` is the e-mail address, or '' to remove it. */
 export function setMailAddress(state: ChatState, person: PersonKey, endpoint: string): void {
   updateContactMethods(state, person, (one) => (isMailMethod(one) ? undefined : one));
   if (endpoint === '') return;
@@ -214,9 +217,8 @@ const subscribe = command('subscribe', { ...DESTINATION, vapid: textTo(87) }, (r
 });
 
 /**
- * Chooses the contact method that a new one replaces when the person has too many: the oldest of the sending device, or
- * else the oldest of a device without an unread security notice, so that a thief cannot keep such a notice from
- * arriving.
+ * Chooses the contact method to evict when a person adds one too many. That is the oldest one of the sending device, or else the oldest one
+ * of a device that has no unread security notice. A thief therefore cannot evict the device to which such a notice must be pushed.
  */
 function evictedBy({ state, actor, application }: Request, all: readonly ContactMethod[]): ContactMethod | undefined {
   if (!state.isEnabled(VERSION_0_5)) return all[0];
@@ -315,14 +317,13 @@ export function recordPush({ state, time }: Application, report: Report, hasArri
   });
 }
 
-/** A log entry that says that a person has interacted with this session's device (`on`), or has put it away. */
+/** The log entry that says that a person is using this session's device, or has stopped using it if `on` is false. */
 export const Active = typed('active', { session: SessionId, on: flag });
 export type Active = Of<typeof Active>;
 
 /**
- * Records on which device a person is active. A report that they put a device away is ignored unless that session was
- * recently active. Otherwise a screen that turns off long after its last use would update the time of their last
- * activity.
+ * Records on which device a person is active. A report that they have stopped using a device is ignored unless that session was recently
+ * active. Otherwise a screen that turns off long after its last use would update the time of their last activity.
  */
 export function applyActive({ state, work, time: at }: Application, { session, on }: Active): void {
   work.addOutcomes(1);

@@ -17,8 +17,8 @@ import { isConversation } from '../../values/names';
 import { refuse } from '../../values/refusals';
 
 /**
- * A `delivered` marker says that an IRC client has received the messages, perhaps with nobody there to read them. The
- * gateway does not replay those.
+ * The kinds of marker. A `delivered` marker says that an IRC client has received the messages, although perhaps nobody
+ * has read them. The gateway does not replay such messages to IRC clients.
  */
 type MarkerKind = 'read' | 'delivered';
 const IndexByRoom = flatListOf({ room: text, index: count });
@@ -46,8 +46,8 @@ export const ReadMarkers = table('markers', {
 const IndexByPerson = flatListOf({ person: PersonKey, index: count }, MAX_IN_CONVERSATION);
 
 /**
- * Up to which message each participant has read a conversation, and has closed it. These markers are stored with the conversation,
- * because others can start any number of them with one person.
+ * For each participant of a direct conversation: the last message that they have read, and the last message when they closed it. These
+ * markers are stored with the conversation and not with the person, because others can start any number of conversations with them.
  */
 export const ConversationMarkers = table('conversationMarkers', {
   row: record({ room: text, read: IndexByPerson, delivered: IndexByPerson, closed: IndexByPerson }),
@@ -73,10 +73,7 @@ export function markerOf(
     : valueInPairs(state.table(ReadMarkers).of(key)[kind], room);
 }
 
-/**
- * A person's read marker as one device sees it. It stays before the first security notice that is unread on that
- * device.
- */
+/** A person's read marker as one device sees it. If a security notice is unread on that device, the marker is moved back to before it. */
 export function markerOn(state: ChatState, actor: Actor, room: string, kind?: MarkerKind): number | undefined {
   const marker = markerOf(state, actor.person, room, kind);
   return marker && Math.min(marker, ...securityNoticesOn(state, actor, room).map(({ index }) => index - 1));
@@ -87,7 +84,7 @@ export function closedThrough(state: ChatState, key: PersonKey, room: string): n
   return valueInPairs(state.table(ConversationMarkers).of(room).closed, key) ?? 0;
 }
 
-/** Sets a person's marker in a room, forward or back. @param index undefined removes the marker */
+/** Moves a person's read marker in a room forward or back. If `index` is undefined, removes the marker. */
 export function setMarker(
   state: ChatState,
   key: PersonKey,

@@ -79,7 +79,7 @@ const later = command(
   },
 ).publish('keep a message in your inbox, or have it return there with a notification at a time; on: false removes it');
 
-/** The reminders that are due and have not fired yet, earliest first. @param time the log's wall-clock time */
+/** The reminders that are due at `time`, on the log's wall clock, and have not fired yet, earliest first. */
 function remindersToFire(state: ChatState, time: number): readonly Reminder[] {
   const reminders = state.table(Reminders);
   return [...reminders.values('waitingDay')]

@@ -20,7 +20,10 @@ import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../../values/replies';
 import { Settings } from '../settings/settings';
 import { changeMarker } from './read-markers';
 
-/** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
+/**
+ * How many threads are remembered for one person. When that is exceeded, one eighth of the person's threads are dropped,
+ * starting with those that have no unread replies.
+ */
 export const MAX_THREADS_OF_ONE = 256;
 export const MAX_MARKED_REPLIES = 100;
 /** A thread leaves the state when it has been quiet for this long, or for `UNREAD_QUIET_MS` if it has unread replies. */
@@ -39,7 +42,10 @@ type Thread = Of<typeof Thread>;
 type ThreadId = Pick<Thread, 'room' | 'root'>;
 type Reply = Thread['replies'][number];
 
-/** A person's state in a thread. `on`: whether they follow it. `read`: the last reply read. `by`: who made them follow it; 0 for a bot. */
+/**
+ * A person's state in a thread. `on` says whether they follow it, and `read` is the index of the last reply that they
+ * have read. `by` is the numeric ID of the person who caused them to follow it, or 0 if that was a bot.
+ */
 const Reader = record({ room: text, root: count, person: count, on: flag, read: count, by: count });
 type Reader = Of<typeof Reader>;
 

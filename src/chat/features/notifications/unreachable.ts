@@ -133,13 +133,14 @@ const list = query('unreachable', {
   row: ROW,
   answer: (context, { room: name, nicks, urgent }) => {
     const { state, actor, time = state.time } = context;
-    // A conversation does not exist before its first message.
+    // A direct conversation has no record in the state before its first message, so its name must be accepted without one.
     const isNew = typeof name === 'string' && isConversation(name);
     const room = readableRoom(context, name)?.key ?? (isNew ? state.conversationWith(actor.person, name) : undefined);
     const sender = state.people.get(actor.person);
     if (room === undefined || !sender) return isNew ? [] : noSuchRoom(nameIn(name));
     const partners = isConversation(room) ? partnersIn(room, sender.key) : [];
-    // Answer nothing to anonymous users, as anybody can become one, nor to a guest about people they may not know of.
+    // Return no rows to anonymous users, because anybody can become one. Also return none to a guest who asks about
+    // people whom they may not see.
     if (sender.role === 'anonymous' || !partners.every((key) => maySee(state, sender.key, key))) return [];
     const rows: Unreachable[] = [];
     // List each person once: without a group if the message names them directly, and otherwise under the first mentioned

@@ -173,7 +173,7 @@ function peopleNamedBy(state: ChatState, sender: Person, room: string, details: 
 
 // ---- Steps --------------------------------------------------------------------------------------------------------
 
-/** Whether an urgent message in a room may page this person. @param author the numeric ID of the message's author */
+/** Whether an urgent message in a room may page this person. `author` is the numeric ID of the message's author. */
 function mayBePaged(state: ChatState, person: Person | undefined, room: string, author: number): boolean {
   if (!isReachable(state, person, room) || person.number === author || isLockedOut(state, person.number)) return false;
   return person.state === 'active' && !isBot(person) && !ignores(state, person.key, author);
@@ -304,8 +304,8 @@ function dueMessages(state: ChatState, time: number): readonly UrgentMessage[] {
 }
 
 /**
- * Takes the next step of each escalation that is due. Steps that were missed in an outage are not made up for. What
- * exceeds the round's work budget is left to the next sweep, which follows at once.
+ * Takes the next step of each escalation that is due. Steps that were missed during an outage are skipped. Escalations
+ * that do not fit into the round's work budget are left to the next sweep, which follows at once.
  */
 function takeSteps(application: Application): void {
   const { state, time, work } = application;

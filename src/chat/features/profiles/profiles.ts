@@ -122,9 +122,8 @@ export function updateProfile(
 }
 
 /**
- * A person's display name, if they have one. It is marked as ambiguous if it could be taken for somebody else's name or
- * nick. The names of guests and other non-members are always marked, or they could find out who is in the chat by
- * trying names.
+ * A person's display name, if they have one. It is marked as ambiguous if it could be taken for somebody else's name or nick. The names of
+ * guests and other non-members are always marked. Otherwise they could try out names, and learn from the mark who is in the chat.
  */
 export function fullNameOf(state: ChatState, { key, role }: Person): FullName | undefined {
   const { forms, bySkeleton } = state.table(Profiles).customIndex;

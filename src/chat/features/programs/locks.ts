@@ -164,9 +164,9 @@ const renew = command(
 ).publish('restart the time of a lease, both while you hold the lock and while you wait for it');
 
 /**
- * Releases a lock, or revokes somebody's claim. With the name `*`, all claims of `nick` and their bots end. A sender
- * who gives no `nick` and has no claim revokes the holder's, but only while nobody waits: otherwise, when two
- * moderators unlock at once, the second would revoke the next holder.
+ * Releases the sender's lock, or revokes somebody else's claim to it. With the lock name `*`, all claims of `nick` and
+ * their bots end. If the sender gives no `nick` and has no claim, the current holder's claim is revoked, but only while
+ * nobody is waiting. Otherwise, if two moderators unlocked at the same time, the second would revoke the next holder.
  */
 const unlock = command(
   'unlock',

@@ -39,7 +39,7 @@ import { nameIn } from '../../values/room-address';
 import { refuseNote, withReason } from '../../values/text';
 
 /**
- * Joins a room, and creates it if it is missing. Unless `create` is true, no room is created under a former name of
+ * Joins a room, and creates it if it does not exist. Creating it requires `create: true` if the name is a former name of
  * another room, or the name of a deleted private room.
  */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
@@ -128,7 +128,10 @@ export function memberRow(state: ChatState, key: PersonKey, moderator: boolean):
   return Object.assign(commonFields(state, key), { moderator, guest: state.isGuest(key) || undefined });
 }
 
-/** Callers add fields with `Object.assign`, because a spread makes long member lists slow (findings/node-spread-classes.sh). */
+/**
+ * Returns the fields that all lists of people share. Callers add more with `Object.assign`, because a spread makes long
+ * member lists slow (findings/node-spread-classes.sh).
+ */
 function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
   return {
@@ -263,7 +266,7 @@ export const membership = feature({
   commands: [join, leave, close, depart],
   events: [
     event('join', {
-      // The field is `asGuest`, because stored events have used the name `guest` for `anonymous`.
+      // The field is named `asGuest` and not `guest`, because old stored events use a field `guest` to mean an anonymous user.
       details: {
         anonymous: optional(flag),
         bot: optional(flag),

@@ -53,7 +53,10 @@ const MAX_LISTED = 64;
 const MAX_INVITED = 500;
 /** For rate limiting, checking whether one bot may post costs as much as scanning this many table entries. */
 const BOT_CHECK_ENTRIES = 8;
-/** The most rooms that an invitee can be in before joining the chat. It bounds the leave events when the invitation is revoked. */
+/**
+ * The maximum number of rooms that an invitee can be added to before they join the chat. It bounds the number of leave
+ * events that revoking the invitation causes.
+ */
 const MAX_ROOMS_OF_INVITEE = 16;
 /** Once a person is in this many rooms that one member has created, that member can no longer add them to rooms without their consent. */
 const MAX_ADDED_BY_FOUNDER = 32;
@@ -236,7 +239,10 @@ const invited = query('invited', {
   format: (rows, { room }) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
 });
 
-/** `mayDelete` includes renaming and archiving. Retention, and deleting a room with messages, need `mayDeleteHistory`. */
+/**
+ * The query for a room's settings. `mayDelete` also covers renaming and archiving the room. Setting its retention, and
+ * deleting it while it has messages, additionally need `mayDeleteHistory`.
+ */
 const settings = query('settings', {
   summary: "a room's options, retention, number of kept messages and silenced people, and your rights in it",
   args: { room: text },

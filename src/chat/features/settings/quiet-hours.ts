@@ -22,7 +22,7 @@ export function isTimeZone(name: string): boolean {
   return clockIn(name) !== undefined;
 }
 
-/** Whether a pause or the quiet hours hold back pushes, bells and desktop notifications. @param time milliseconds since the epoch */
+/** Whether a pause or quiet hours suppress pushes, bells and desktop notifications at `time`, in milliseconds since the epoch. */
 export function isPaused(
   { pausedUntil, quietHours, timeZone }: Pick<OwnSettings, 'pausedUntil' | 'quietHours' | 'timeZone'>,
   time: number,
@@ -34,8 +34,8 @@ export function isPaused(
   const sinceStart = (timeOfDay: string) => (msOf(timeOfDay) - msOf(from) + DAY_MS) % DAY_MS;
   const lastStart = (at: number) => at - sinceStart(clock.format(at));
   if (time - lastStart(time) >= sinceStart(to)) return false;
-  // Quiet hours apply unless the person resumed notifications in this same period. Compare the starts loosely, because
-  // daylight saving time can shift one by an hour.
+  // Quiet hours apply unless the person has resumed notifications since they last began. Compare the two start times with
+  // some tolerance, because daylight saving time can shift one of them by an hour.
   return resumedAt === undefined || Math.abs(lastStart(time) - lastStart(resumedAt)) > DAY_MS / 2;
 }
 

@@ -114,7 +114,7 @@ function save({ application, state, person }: Request, change: Partial<PersonalS
   if (isBot(person)) return refuse('bot-settings');
   state.table(Settings).merge({ ...change, key: person.key });
   if (change.ignored) application.onAttentionChanged(person.key);
-  // Charge for the size of the settings, because all of them are sent to each of the person's devices again.
+  // Charge the rate limit by the size of all settings, because each change sends all of them to each of the person's devices again.
   const { favourites, keywords, ignored } = state.table(Settings).of(person.key);
   const items = favourites.length + keywords.length + ignored.length;
   application.work.addOutcomes(items);
@@ -138,7 +138,7 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
   if (word.length > MAX_KEYWORD_UNITS || !/^\S+$/.test(word) || refuseNote(word, state.limits))
     return refuse('bad-keyword', MAX_KEYWORD_UNITS);
   const { keywords } = state.table(Settings).of(person.key);
-  // Charge first: case-folding the keywords is slow, and happens even if the command is then refused.
+  // Charge the rate limit before validating: case-folding the keywords is slow, and happens even if the command is then refused.
   request.application.work.chargeScan(person.key, keywords.join('').length);
   const folded = fold(word);
   const others = keywords.filter((one) => fold(one) !== folded);
