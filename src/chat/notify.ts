@@ -25,8 +25,8 @@ import {
 } from './values/notified';
 
 /**
- * Completes a reply whose parent did not exist yet when the server received it (`early`), by finding the parent among
- * this round's events. If the parent is in an earlier round, the reply stays `early`, and must be proposed again.
+ * Fills in the thread of a reply whose parent message did not exist yet when the server received the reply (`early`). The parent is
+ * searched among this round's events. If it is in an earlier round, the result keeps `early`, and the reply must be proposed again.
  */
 export function withParent({ state, runs }: Application, sender: PersonKey, resolution: Resolution): Resolution {
   if (!resolution.early) return resolution;
@@ -98,7 +98,8 @@ export function notify(application: Application, actor: Actor, resolution: Resol
       if (!readerOf(state, open, person)?.on)
         setReader(state, { room, root, person, on: true, read: edited ? run.index : index - 1, by });
     };
-    // Those who have unfollowed the thread follow it again only if the reply addresses them.
+    // Add the thread's participants as followers, except those who have unfollowed it. They follow it again only if the
+    // reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
     for (const person of others(implied)) if (!readerOf(state, open, person)) follow(person);
     for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)])) follow(person);
@@ -109,7 +110,8 @@ export function notify(application: Application, actor: Actor, resolution: Resol
     }
   }
 
-  // An edit that adds `@channel` lists each member, because some have read the message, or were already notified of it.
+  // If an edit adds `@channel`, record each member as a separate recipient instead of the room as a whole, because some
+  // members have already read the message, or were already notified of it.
   const members =
     edited && everyone === 'channel' ? others(edited.everyone === everyone ? inInboxOf : numbersOf(listeners)) : [];
   const named = [...mention, ...here, ...keyword, ...members];

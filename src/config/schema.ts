@@ -139,7 +139,10 @@ const TEXTS = { error: 'a list of at least one text' };
 const A_DOMAIN = { error: 'a domain like example.org' };
 const shortText = z.string(A_TEXT).min(1, A_TEXT).max(256, A_TEXT);
 const listOf = (item: z.ZodString) => z.array(item, TEXTS).min(1, TEXTS).optional();
-/** A person who is disabled at the provider must be suspended within an hour, and that takes up to three checks. */
+/**
+ * The longest interval between checks with the identity provider. A person who is disabled there must be suspended within
+ * an hour, and that takes up to three checks.
+ */
 const MAX_CHECK_INTERVAL_MS = 15 * 60_000;
 
 /** Single sign-on. docs/reference/settings.md explains the keys. */
@@ -162,7 +165,7 @@ const oidc = object('an object with issuer, clientId and clientSecretFile', {
 });
 export type OidcConfig = Readonly<z.output<typeof oidc>>;
 
-/** The URL to which the identity provider redirects the browser after a sign-in. @param url the web app's URL */
+/** The URL to which the identity provider redirects the browser after a sign-in. `url` is the web app's URL. */
 export function redirectUriOf(url: string): string {
   return `${baseUrlOf(url)}sign-in/callback`;
 }
@@ -225,7 +228,7 @@ const mail = object('an object with url and from', {
 
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
-/** The schema of a section of numeric settings. @param table each setting's minimum, maximum and default */
+/** The schema of a section of numeric settings. `table` has each setting's minimum, maximum and default. */
 function section<Table extends Readonly<Record<string, Setting>>>(table: Table) {
   const numbers = Object.entries(table).map(([name, [min, max, fallback]]) => {
     return [name, wholeNumber(min, max, name.endsWith('Ms') ? ' of milliseconds' : '').default(fallback)];
@@ -325,7 +328,7 @@ export interface ClusterConfig {
   readonly mail?: ClusterFile['mail'];
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
-  /** The host name that `url` had before. Caddy keeps serving it, so that browsers can move. */
+  /** The chat's previous host name, from before `url` was changed. Caddy keeps serving it, so that browsers can migrate to the new URL. */
   readonly formerHost?: string | undefined;
   /** Where Caddy gets its certificates: `public` (the default), `local`, `own`, or the URL of an ACME directory. */
   readonly certificates?: string | undefined;

@@ -31,8 +31,8 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     answerBytesPerSec: 16 * MIB,
     answerBytesAtOnce: 2 * MIB,
     /**
-     * The budget for all queries in one tick, which takes some tens of milliseconds to spend. Further queries wait for
-     * the next tick.
+     * The budget for all queries in one tick, in the same bytes as `answerBytesPerSec`. Using it up takes some tens of
+     * milliseconds. Further queries wait for the next tick.
      */
     answerBytesPerTick: 4 * MIB,
     /** The fraction of its time that this server may spend reading files for peers that catch up by copying its data. */
@@ -42,8 +42,8 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     /** While people are posting, the pause after each chunk sent to a restoring peer, milliseconds. */
     restorePauseMs: 40,
     /**
-     * `restorePauseMs` is skipped if more than this many events were posted since the last chunk. A peer that receives data more
-     * slowly than it is posted would never catch up.
+     * The pause `restorePauseMs` is skipped if more than this many events were posted since the last chunk. Otherwise the
+     * peer could receive data more slowly than people post it, and would never catch up.
      */
     restorePauseEvents: 200,
     /** The size of a chunk sent to a restoring peer, halved while people are posting. Each chunk takes one round trip. */
@@ -70,7 +70,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),
     /** A server that is more rounds than this behind the cluster takes no clients. */
     servingLagRounds: 16 * paxos.windowRounds,
-    /** The minimum time between two purges of deleted messages from disk, milliseconds; twice that after mere edits. Each rewrites history files. */
+    /**
+     * The minimum time between two erasures of deleted data from disk, in milliseconds, because each erasure rewrites
+     * history files. It is doubled if only the old texts of edited messages are waiting.
+     */
     erasePauseMs: 20_000,
     /** Uploads are refused if they would leave fewer free bytes than this on any server's disk. The reserve is for messages. */
     freeBytes: 256 * MIB,

@@ -93,8 +93,8 @@ export function isIdle(model: ChatModel, { key, name, echoes, draft }: RoomModel
 function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: Viewer): RoomModel {
   const { row: old, readThrough = -1, awaitsMarker } = before;
   const wasMarkedUnread = old !== undefined && row.read < Math.min(old.read, readThrough);
-  // A conversation opened by an incoming message only assumed that all earlier messages were read, so the server's
-  // marker replaces that guess.
+  // When an incoming message opens a conversation, the client guesses that all earlier messages were read. The server's
+  // read marker replaces that guess.
   const wasGuess = awaitsMarker || (!old && !isShown && hasUnread(before));
   const isAdopted = wasGuess || wasMarkedUnread || row.read > readThrough;
   const sent = { row, unreadSet: row.unreadSet, countedThrough: row.messages, readThrough: row.read };
@@ -112,12 +112,12 @@ function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: V
     sentMarker: row.read,
     isKeptUnread: room.isKeptUnread || (wasMarkedUnread && isShown),
     opensAtUnread: room.opensAtUnread || isNew,
-    // The divider of the room on screen stays when its messages have been read.
+    // In the room on screen, keep the "new messages" divider even after the messages below it have been read.
     divider: hasUnread(room) ? (hasMoved ? room.readThrough : before.divider) : isShown ? before.divider : undefined,
   };
 }
 
-/** Removes the events that retention has deleted together with the messages up to `floor`. */
+/** Removes from the timeline the messages up to index `floor`, which retention has deleted, and the events between them. */
 export function aboveFloor(room: RoomModel, floor: number): RoomModel {
   if (floor <= (room.row?.floor ?? 0)) return room;
   const oldest = firstLoggedEntry(room.entries);

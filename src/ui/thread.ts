@@ -51,7 +51,7 @@ import {
   showRoom,
 } from './rooms';
 
-/** The command ID under which a thread's read markers are posted. The user is not told if one is refused. */
+/** The command ID under which a thread's read markers are posted. An error with this ID is not shown to the user. */
 export const THREAD_MARKER = 'thread marker';
 /** The next page is fetched when at most this many loaded replies remain beyond the bottom of the view, in that direction. */
 const PREFETCH_REPLIES = 60;
@@ -60,7 +60,10 @@ const REPLIES_BELOW = 3;
 /** The minimum interval between read markers, so that a busy thread does not cause a command for each reply and reader. */
 const MARKER_INTERVAL_MS = 1000;
 
-/** Shows a room, and opens the thread of one of its messages: at that reply, or for a root at the first unread reply. */
+/**
+ * Shows a room, and opens the thread of one of its messages. If the message is a reply, the thread opens at that reply;
+ * otherwise it opens at the first unread reply.
+ */
 export function openThread(before: ChatModel, name: string, index: number): Updated {
   if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(before, name)));
   const model = showRoom(openRoom(closeThread(before), name), name);
@@ -218,10 +221,10 @@ function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel,
 }
 
 function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, part: ThreadPart): Updated {
-  // The message that was opened was not loaded, and has turned out to be a reply.
+  // The user opened the thread of a message that was not loaded, and it has turned out to be a reply. Open its root's thread instead.
   if (page.root !== before.root) return openAt(closeThread(model), page.root, before.root);
   const isEnd = part !== 'earlier' && !page.moreAfter;
-  // Replies that arrived while the server read the page are only in the room's timeline.
+  // Add the replies that arrived while the server was reading this page. So far, they are only in the room's timeline.
   const newer = isEnd
     ? messagesIn(model.current.entries).filter(({ index }) => index > (page.messages.at(-1)?.index ?? 0))
     : [];
@@ -309,8 +312,8 @@ export function showHeadlessThreads(before: ChatModel, model: ChatModel, cause?:
 }
 
 /**
- * Whether the change only appended a message that cannot affect `showHeadlessThreads`: its thread has a visible first
- * message, and it evicted no reply that stands in for one.
+ * Whether `showHeadlessThreads` can be skipped, because the change only appended an ordinary message. That means that the message is not a
+ * reply in a thread with a hidden or expired first message, and that appending it did not evict a reply which represents such a thread.
  */
 function isOrdinaryAppend({ entries }: RoomModel, { current, settings }: ChatModel, cause?: ClientEvent): boolean {
   if (cause?.type !== 'message' || messageAt(current, cause.index) !== current.entries.at(-1)) return false;

@@ -39,7 +39,7 @@ export function advanceRead(room: RoomModel, index: number): RoomModel {
   return { ...room, readThrough: index, unreadSet: { ...room.unreadSet, ranges, mentions } };
 }
 
-/** Recomputes which of `messages` are unread. @param messages defaults to the loaded messages after the read position */
+/** Recomputes which of `messages` are unread. By default, these are the loaded messages after the read position. */
 export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonly MessageEvent[]): RoomModel {
   const { readThrough, row } = room;
   if (readThrough === undefined || room.awaitsMarker) return room;
@@ -54,14 +54,14 @@ export function updateUnread(room: RoomModel, viewer: Viewer, messages?: readonl
     if (!notifies || index <= (row?.messages ?? 0) || isConversation(room.name)) continue;
     mentions = [...mentions.filter((one) => one !== index), ...(isUnread ? [index] : [])].slice(-MAX_COUNTED);
   }
-  // Merge the oldest ranges, so that the unread set of a room that is never read stays bounded.
+  // Merge the oldest ranges of unread messages into one, so that the list stays bounded in a room that the user never reads.
   uncounted = Math.max(uncounted, ranges.at(-MAX_BOUNDS) ?? 0);
   ranges = ranges.toSpliced(1, ranges.length - MAX_BOUNDS);
   const divider = !hasUnread(room) && ranges.length > 0 ? readThrough : room.divider;
   return { ...room, unreadSet: { ...room.unreadSet, ranges, mentions, uncounted }, countedThrough, divider };
 }
 
-/** Counts a message that was just added to the timeline. @param isSeen whether the user sees it arrive */
+/** Updates the unread counts for a message that was just added to the timeline. `isSeen` says whether the user sees it arrive. */
 export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Viewer, isSeen: boolean): RoomModel {
   const { index, earlier } = event;
   // Without a read position, everything before the room's first live message counts as read.
@@ -72,7 +72,10 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   return hasUnread(next) && !hasUnread(room) && !earlier ? { ...next, opensAtUnread: true } : next;
 }
 
-/** Whether to draw the "new messages" divider above entry `at`: true for the first message after it that counts as unread. */
+/**
+ * Whether to draw the "new messages" divider above the entry at offset `at`: true for the first message after the
+ * divider's index that can count as unread.
+ */
 export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewer: Viewer): boolean {
   const entry = entries.at(at);
   if (divider === undefined || entry?.type !== 'message' || entry.index <= divider) return false;
@@ -81,7 +84,7 @@ export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewe
   return countsAsUnread(entry, viewer) && (entries.findLast(isOldOrUnread, at)?.index ?? 0) <= divider;
 }
 
-/** The index of the first unread message, or else of the first after the divider that was unread. */
+/** The index of the first unread message. If everything has been read, the index of the first message below the "new messages" divider. */
 export function firstUnreadOf(room: RoomModel, viewer: Viewer): number {
   return room.unreadSet.ranges[0] ?? loadedThrough(room, room.divider ?? 0, (one) => !countsAsUnread(one, viewer)) + 1;
 }

@@ -113,7 +113,9 @@ export class Rooms {
     return [...this.joined].find(([, name]) => keyOf(name) === keyOf(room))?.[0];
   }
 
-  /** Restores the names of the user's rooms from a saved session. Negative numbers stand in for their IDs until the welcome. */
+  /**
+   * Restores the names of the user's rooms from a saved session. They get negative placeholder IDs until the server's `welcome` arrives.
+   */
   restore(rooms: readonly string[]): void {
     for (const [at, room] of rooms.entries()) this.joined.set(-1 - at, room);
   }
@@ -128,7 +130,7 @@ export class Rooms {
       this.requested.delete(keyOf(nameIn(command.room, this.joined.get(Number(command.room)))));
   }
 
-  /** Takes the user's list of rooms from the server's `welcome`. @param position where this client starts reading the log */
+  /** Takes the user's list of rooms from the server's `welcome`. `position` is where this client starts reading the log. */
   onWelcome(rooms: readonly RoomState[], position: number, time: number): void {
     this.position = Math.max(this.position, position);
     this.time = Math.max(this.time, time);
@@ -176,7 +178,7 @@ export class Rooms {
     this.showInOrder(event, this.historyToFetch(event));
   }
 
-  /** @param event the next event of the log @param isOwn whether the event is about this session's user */
+  /** Handles the next event of the log. `isOwn` says whether the event is about this session's user. */
   onEvent(event: WireEvent, isOwn: boolean): void {
     const { kind, room, roomId = 0, position, index } = event;
     // If this session's own post arrives during catch-up, enter its room now. Otherwise the post would not be shown.
@@ -206,7 +208,7 @@ export class Rooms {
     }
   }
 
-  /** Emits an event, or buffers it behind earlier ones. @param wanted how many messages of history to fetch and emit first */
+  /** Emits an event, or buffers it behind earlier ones. `wanted` is how many messages of history to fetch and emit before the event. */
   private showInOrder(event: WireEvent | SyntheticJoin, wanted: number): void {
     if (wanted === 0 && this.delayed.length === 0) return this.show(event);
     const delayed: DelayedEvent = { event, queryId: undefined, earlier: [] };
@@ -267,7 +269,8 @@ export class Rooms {
   private historyToFetch({ kind, room, roomId = 0, index }: WireEvent | SyntheticJoin): number {
     const unseen = Math.max(0, index - (this.shown.get(roomId) ?? 0));
     const max = this.rejoining.has(room) ? MAX_PAGE_MESSAGES : this.options.history;
-    // A room rejoined after a cluster restore gets a full page of history. Only a join read from the log ends that special case.
+    // A room that is rejoined after a cluster restore gets a full page of history. That applies until the user's join has
+    // been read from the log, so a synthetic join does not clear the entry in `rejoining`.
     if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, max);
   }
@@ -289,13 +292,17 @@ export class Rooms {
     this.out.emit({ type: 'room-event', position, room, roomId, nick, index, ...entered, ...(former && { former }) });
   }
 
-  /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */
+  /**
+   * Converts a log event to a client event, and emits it.
+   * @param later is given only if the event is a message from a page of history. It lists the edits, reactions and other
+   * later events for that page, and those that refer to this message are applied to it
+   */
   private show(event: WireEvent | SyntheticJoin, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showSyntheticJoin(event);
     const shown = this.options.isOnSharedConnection ? getOrInsert(sharedEvents, event, eventOf) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
-    // Only a message or a join proves that the earlier messages were shown. A replay can contain other events of a room
-    // that the user has since left, but omits its messages.
+    // Record how far the room was shown only for a message or a join, which prove that the earlier messages were shown too. Other events do
+    // not prove that: for a room that the user has since left, a replay can contain such events but omits the messages.
     const isProof = shown.type === 'message' || event.kind === 'join';
     // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
     if (isProof && !isConversation(event.room)) this.shown.set(event.roomId ?? 0, event.index);

@@ -26,8 +26,8 @@ import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
 
 /**
- * If a card fires again after being resolved for this long, the reply is shown in the room as well as in the thread,
- * because people have stopped watching the card.
+ * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as
+ * in the card's thread, because people have stopped watching the card.
  */
 const FORGOTTEN_MS = 5 * MINUTE_MS;
 const FULL_NOTE = 'More alerts came than can be remembered. Look at the monitor, and then resolve this card by hand.';
@@ -60,7 +60,7 @@ interface Changes {
   readonly news: readonly Alert[];
 }
 
-/** Reads a card's alerts, and marks their changes as shown. @param by the nick of the person who resolves the card */
+/** Reads a card's alerts, and marks their changes as shown. `by` is the nick of the person who resolves the card by hand, if any. */
 function takeChanges({ state, time, monotonicTime, work }: Application, before: AlertCard, by?: string): Changes {
   const all = state.table(Alerts).ofMessage(before).sort(byImportance);
   work.chargeScan(state.personNumbered(before.author)?.key ?? '', all.length);
@@ -104,7 +104,7 @@ function botDetail(state: ChatState, author: number): true | undefined {
 }
 
 /**
- * Posts the message of a new card, whose `index` must be the room's next one.
+ * Posts the message of a new alert card. The card's `index` must be the room's next message index.
  * @param end a last line to append to the text
  * @returns the message's text
  */

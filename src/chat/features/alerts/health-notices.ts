@@ -18,10 +18,7 @@ import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
 import { openDiskEvents } from './disk-events';
 
-/**
- * A health notice is forgotten this long after it was resolved. If its checks fail again sooner, that counts as a
- * repetition.
- */
+/** A resolved health notice is deleted after this long. If its checks fail again before then, it counts as the same problem recurring. */
 export const FORGET_MS = 12 * 3_600_000;
 export const MAX_ANNOUNCED = 64;
 
@@ -41,7 +38,7 @@ export type HealthNotice = Of<typeof HealthNotice>;
  * (0 for a new notice), so a duplicate does nothing.
  */
 const CHANGE = { key: Label, after: count, announced: Announced, text };
-/** Sends `text` to all admins. Only rounds from before `VERSION_0_5` have this entry. */
+/** The log entry that sends `text` to all admins. It occurs only in rounds that were written before `VERSION_0_5`. */
 export const Announce = typed('announce', CHANGE);
 export const AnnounceAlerts = typed('announce-alerts', { ...CHANGE, ...ALERT_REPORT });
 export type AnnounceAlerts = Of<typeof AnnounceAlerts>;
@@ -74,8 +71,8 @@ const BackupReports = table('backupReports', {
 });
 
 /**
- * The health notices, one for each host or subject. The bound is 0 rows, because it counts only rows that members can
- * cause.
+ * The health notices, one for each host or subject. The declared size limit is 0 rows, because that limit covers only
+ * rows that members can create, and only the servers create these.
  */
 export const HealthNotices = table('alerts', {
   row: HealthNotice,
@@ -97,7 +94,7 @@ export function applyBackupReport(state: ChatState, { subject, problem, isOnData
   reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
 }
 
-/** Returns each backup's latest report, with the age of its last success. @param now the log's monotonic clock */
+/** Returns each backup's latest report, with the age of its last success. `now` is on the log's monotonic clock. */
 export function backupHealthOf(state: ChatState, now: number): readonly BackupHealth[] {
   const reports = state.table(BackupReports).rows();
   return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {

@@ -43,8 +43,8 @@ const LATE_MS = 10 * MINUTE_MS;
 export const SUMMARY_MS = 30_000;
 
 /**
- * The effect of a reported event on an alert. `begin` and `end` change its state, and `worsen` raises its severity;
- * these three update its card.
+ * The effect of a reported event on an alert. `begin` and `end` change the alert's state, and `worsen` raises its
+ * severity. These three are announced on the alert's card.
  */
 type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' | 'acknowledge';
 
@@ -80,7 +80,7 @@ export function usedBy(state: ChatState, declaration: TableDeclaration, author: 
   return person ? usedByBudget(state, declaration, person.key) : state.table(declaration).usedBy(author);
 }
 
-/** Whether a card is open, or was resolved so recently that an alert which fires again should reuse it. */
+/** Whether a card has firing alerts, or was resolved so recently that an alert which fires again should reuse the card. */
 function isLive(card: AlertCard | undefined, monotonicTime: number): card is AlertCard {
   return card !== undefined && monotonicTime < (card.resolvedAt ?? monotonicTime) + FLAPPING_MS;
 }
@@ -112,7 +112,7 @@ export function applyReport(
   // Charge for the rows, so that in a storm of alerts further reports wait for later rounds, and do not stall the
   // servers.
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
-  // A new card has reserved the room's next message index, so it is posted before the replies to other cards can take that.
+  // Publish new cards first. A new card has reserved the room's next message index, which a reply to another card would otherwise take.
   const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
   for (const one of touched) publish(application, author, one, report, resolution);
   for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);
@@ -120,7 +120,7 @@ export function applyReport(
 
 /** Writes the alerts of one report to their table, and collects the cards that they change. */
 class ReportReader {
-  /** By the index of the card's message. */
+  /** The cards that the report has changed, by the message index of each card. */
   readonly touched = new Map<number, Touched>();
   readonly acknowledged = new Set<number>();
   private readonly state: ChatState;
@@ -139,7 +139,7 @@ class ReportReader {
 
   take(sent: AlertEvent): void {
     const { state, time, monotonicTime } = this.application;
-    // A start that lies far ahead comes from a wrong clock, and would make all later outages look old.
+    // Ignore a `startsAt` far in the future. It comes from a wrong clock, and would make the reports of all later outages look outdated.
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const alerts = state.table(Alerts);
     const known = this.known(event);
@@ -227,7 +227,11 @@ class ReportReader {
     return touched;
   }
 
-  /** Forgets the oldest ended alerts of the author's budget if their rows are needed. @returns how many rows the report may add */
+  /**
+   * If the table is too full for the report's new alerts, deletes the oldest resolved alerts of the author and of the
+   * accounts that share the author's budget.
+   * @returns how many rows the report may add
+   */
   private makeRoom(): number {
     const { state, author, report } = this;
     const alerts = state.table(Alerts);
@@ -245,8 +249,8 @@ class ReportReader {
   }
 
   /**
-   * Handles an alert for which the table has no space. Its repetitions would look like new alerts, so the summary card
-   * only says that there are more alerts, and pages at most once an hour.
+   * Handles an alert that cannot be stored because the table is full. Without a row, repeated reports of the alert cannot
+   * be told from new alerts. So the summary card only says that there are more alerts, and pages at most once an hour.
    */
   private countWithoutRow(event: AlertEvent): void {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
@@ -265,8 +269,8 @@ class ReportReader {
   }
 
   /**
-   * Chooses the card for the report's new alerts: an open card with the report's key or with one of its alerts, else a
-   * new card, else the summary card.
+   * Chooses the card for the report's new alerts. The first choice is an open card that has the report's `cardKey` or one
+   * of its alerts, the second is a new card, and the last is the summary card.
    */
   private cardForNewAlerts(): AlertCard {
     const { card: content, alerts, cardKey = alerts[0]?.key ?? SUMMARY } = this.report;
@@ -338,8 +342,8 @@ function publish(
 }
 
 /**
- * Returns whom a card should page now, if anybody. New alerts page nobody if they join an ongoing outage that has paged
- * within the last hour.
+ * Returns whom a card should page now, if anybody. New alerts page nobody if they are added to a card that is still
+ * firing, and that has paged within the last hour.
  */
 function recipientsOfCard(
   { state, monotonicTime }: Application,

@@ -56,8 +56,9 @@ function addSecret<const Kind extends 'password' | 'token'>(kind: Kind, defaultN
 // ---- Removing -----------------------------------------------------------------------------------------------------
 
 /**
- * Selects credentials to remove. `device` is an ID, name or key, or `*` for all other devices. Of the credentials that
- * were created with it, those older than `since` (milliseconds since the epoch) and those listed in `keep` are spared.
+ * The fields that select credentials to remove. `device` is a credential's ID, name or key, or `*` for all devices but
+ * the sender's. Credentials that were created with the selected one are removed too, unless they are older than `since`
+ * (milliseconds since the epoch) or listed in `keep`.
  */
 const SELECTION = { device: text, since: optional(count), keep: optional(listOf(count, MAX_CREDENTIAL_IDS)) };
 
@@ -71,8 +72,8 @@ function findOne(rows: readonly Credential[], wanted: string): Credential | unde
 }
 
 /**
- * Returns the revoked ancestors of a credential that were in use during the theft. A thief can replace the stolen
- * device by a new one with a similar name, so the one that the owner reports may not be the first that the thief held.
+ * Returns the revoked credentials from which this one descends, and that were in use during the theft. A thief can add a new device with a
+ * similar name and revoke the stolen one, so the device that the owner reports may not be the first that the thief held.
  * @param trusted the IDs of ancestors at which to stop
  * @param since when the theft began; 0 if unknown
  */
@@ -82,8 +83,8 @@ function removedMakersOf(
   trusted: ReadonlySet<unknown>,
   since: number,
 ): readonly Credential[] {
-  // Stop at a parent that is newer than its child. An admin's confirmation assigned that parent, which did not create
-  // the credential.
+  // Stop at a parent that is newer than its child. Such a parent did not create the credential: it was recorded when an
+  // admin confirmed the account.
   const untrustedParentOf = ({ id, parent }: Credential) =>
     parent >= id || trusted.has(parent) ? undefined : state.table(Credentials).get(String(parent));
   const makers: Credential[] = [];
@@ -94,8 +95,8 @@ function removedMakersOf(
 }
 
 /**
- * Returns the selected credentials as `roots`, and with everything that was created with them as `tree`. Revoked ones
- * count, because a thief may have signed out.
+ * Returns the selected credentials as `roots`. `tree` has these and all credentials that were created with them. Revoked
+ * credentials are included, because a thief may have signed out.
  */
 function select({ state, actor }: Pick<Request, 'state' | 'actor'>, selection: ValuesOf<typeof SELECTION>) {
   const { device: wanted, since = 0, keep = [] } = selection;
@@ -148,8 +149,8 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
 );
 
 /**
- * Asks the admins to recover the account of a recently demoted admin who reports a theft. The thief may have done the
- * demotion, and a member's report cannot suspend the admins whom the thief made.
+ * Asks the admins to recover the account of a recently demoted admin who reports a theft. The thief may have demoted
+ * them, and now that they are a member, their own report cannot suspend the admins whom the thief has promoted.
  */
 function askForRecovery({ application, state, person: { key, nick } }: Request, since = 0): void {
   const wasAdmin = grantsOf(state, key, since || state.time - THEFT_MS).some(({ kind }) => kind === 'demotion');
@@ -158,12 +159,12 @@ function askForRecovery({ application, state, person: { key, nick } }: Request, 
 }
 
 /**
- * Sends a security notice if a device that signs out leaves working links, bots or accounts behind. A thief who signs
- * out would otherwise leave no device for the owner to notice.
+ * Sends a security notice if a device signs out while links, bots or accounts that it has created still work. Otherwise a
+ * thief could create those and sign out, and the owner would see no unknown device in their list.
  */
 function reportLeftovers(request: Request, device: string): void {
   const { application, state, person, credential } = request;
-  // The command's `since` and `keep` are ignored, because the thief chooses them.
+  // Ignore the command's `since` and `keep`. The sender may be a thief, who could use them to hide credentials from the notice.
   const { roots, affected, scanned } = select(request, { device });
   application.work.chargeScan(person.key, scanned);
   const isRecent = ({ owner, since }: Credential) =>
@@ -179,9 +180,9 @@ function reportLeftovers(request: Request, device: string): void {
 }
 
 /**
- * Unlinks a single sign-on identity that was linked with a stolen credential. An employee who is about to leave must
- * not escape the provider's checks by reporting a theft, so the link is left for the admins to judge if it is old, if
- * single sign-on is required, or if it makes the person an admin.
+ * Unlinks a single sign-on identity that was linked with a stolen credential. The link is instead left for the admins to
+ * judge if it is old, if single sign-on is required, or if it makes the person an admin. Otherwise an employee who is
+ * about to leave could report a theft to escape the identity provider's checks, and keep their access.
  */
 function disownIdentity({ application, state, person }: Request, stolen: readonly Credential[]): void {
   const link = deviceLinkOf(state, person.key);
@@ -200,9 +201,9 @@ function disownIdentity({ application, state, person }: Request, stolen: readonl
 }
 
 /**
- * Handles an e-mail address that one of the removed credentials has set, since a thief could keep receiving messages
- * there. A recently set address is deleted, unless the person says that nothing was stolen. Otherwise the person is
- * asked to check it.
+ * Handles an e-mail address that was set with one of the removed credentials, since a thief could keep receiving messages
+ * there. A recently set address is deleted, unless the person says that nothing was stolen. In all other cases, the
+ * address stays and the person is asked to check it.
  */
 function disownMailMethod(
   { application, state, person }: Request,
@@ -226,8 +227,8 @@ function nameFor(state: ChatState, person: PersonKey, row: Credential): string {
 }
 
 /**
- * Whether the sender's credential has only the scope `chat`. It may not list what the person has created, which
- * includes invitees and join links.
+ * Whether the sender's credential is restricted to chatting (scope `chat`). Such a credential may not list what the
+ * person has created, because that includes invitees and join links.
  */
 function onlyChats({ state, actor }: QueryContext): boolean {
   return state.credentialWithKey(actor.device)?.scope === 'chat';
@@ -235,8 +236,8 @@ function onlyChats({ state, actor }: QueryContext): boolean {
 const NEEDS_FULL_SCOPE = 'a token or password that only chats cannot list what you have made; use a device';
 
 /**
- * Previews what reporting a credential as stolen would revoke. Another person is listed once, with the ID of the
- * credential by which they joined; keeping that ID spares all their credentials.
+ * Previews what reporting a credential as stolen would revoke. Each other person who would be affected is listed once, with the ID of the
+ * credential with which they joined. Passing that ID in `keep` spares all of that person's credentials.
  */
 const madeWithDevice = query('made-with', {
   summary: 'what ends if you remove a credential as stolen; `keep` spares some IDs, and `since` what is older',

@@ -54,7 +54,8 @@ export function applyEdit(request: Request, room: Room, index: number, text: str
   const { application, state, person, actor } = request;
   const found = checkedMessage(request, room, index);
   if ('code' in found) {
-    // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
+    // Even a refused edit stays in the log. This edit is for a deleted message, and its text probably resembles the
+    // deleted text, so schedule an erasure from disk.
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
     return found;
   }
@@ -121,8 +122,8 @@ function hasCapacityToDelete({ state, person }: Request): boolean {
 }
 
 /**
- * Only a room's members get its events. Other readers use this query to learn that their copies of its messages may be
- * outdated.
+ * Edits and deletions are sent only to a room's members. Clients that read a room without joining it use this query to
+ * learn that their copies of its messages may be outdated.
  */
 const revisions = query('revisions', {
   summary:
@@ -185,7 +186,7 @@ export const messageChanges = feature({
     }),
     // The tombstone that replaces a deleted message in the history. Never in the log.
     messageKind('deleted', 'posted', REPLY_DETAILS),
-    // The entry that links a reply to the root of its thread in the history's index. Never in the log.
+    // In the history's index, this event links a reply to the first message of its thread. It never appears in the log.
     event('reply', {
       details: { replyIndex: count },
       format: ({ nick, target }) => `${nick} replied to message ${target}`,
@@ -198,8 +199,8 @@ export const messageChanges = feature({
       }),
       outlivesTarget: true,
     }),
-    // The summary of a thread, which a server adds to a page of the history. It replaces what the `reply` events before it added up
-    // to, because a page has only the latest of those. Never stored.
+    // A thread's summary, such as its reply count, which a server adds to a page of history. It is needed because a page includes only the
+    // latest `reply` events, and it replaces the summary that a client has computed from those. It is never stored.
     event('thread', {
       details: THREAD_SUMMARY,
       format: ({ target, count }) => `message ${target} has ${formatReplyCount(count)}`,

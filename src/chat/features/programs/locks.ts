@@ -164,9 +164,9 @@ const renew = command(
 ).publish('restart the time of a lease, both while you hold the lock and while you wait for it');
 
 /**
- * Releases a lock, or revokes somebody's claim. With the name `*`, all claims of `nick` and their bots end. A sender
- * who gives no `nick` and has no claim revokes the holder's, but only while nobody waits: otherwise, when two
- * moderators unlock at once, the second would revoke the next holder.
+ * Releases the sender's lock, or revokes somebody else's claim to it. With the lock name `*`, all claims of `nick` and
+ * their bots end. If the sender gives no `nick` and has no claim, the current holder's claim is revoked, but only while
+ * nobody is waiting. Otherwise, if two moderators unlocked at the same time, the second would revoke the next holder.
  */
 const unlock = command(
   'unlock',
@@ -298,8 +298,9 @@ function settle(application: Application, { name, claims: [first, ...others] }: 
 }
 
 /**
- * Announces a lock event in the room where the claim `about` was made. The rooms of others in the queue get the event without the
- * reason, and only if the claimant may post there: otherwise anybody could spam them by joining and leaving the queue.
+ * Announces a lock event in the room in which the claim `about` was made. The rooms of the other people in the queue get
+ * the event too, but without the reason, and only if the claim's person may post there. Otherwise anybody could spam
+ * those rooms by joining and leaving the queue.
  */
 function announce(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
   const { state } = application;

@@ -39,7 +39,7 @@ import { nameIn } from '../../values/room-address';
 import { refuseNote, withReason } from '../../values/text';
 
 /**
- * Joins a room, and creates it if it is missing. Unless `create` is true, no room is created under a former name of
+ * Joins a room, and creates it if it does not exist. Creating it requires `create: true` if the name is a former name of
  * another room, or the name of a deleted private room.
  */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: requested, create }): Result => {
@@ -67,7 +67,9 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   return application.enter(person, roomOfKey(state, key, name, person), author);
 }).publish('join a room; a missing one is created, unless create is false');
 
-/** The room of this person that a former name leads to. Joining by that name succeeds, so that scripts survive a rename. */
+/**
+ * Returns the room that once had this name, if the person is in it. Joining by a former name succeeds, so that scripts survive a rename.
+ */
 export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: string): Room | undefined {
   const room = state.roomNamed(name);
   if (!room || !state.people.get(person)?.rooms.has(room.key)) return undefined;
@@ -126,7 +128,10 @@ export function memberRow(state: ChatState, key: PersonKey, moderator: boolean):
   return Object.assign(commonFields(state, key), { moderator, guest: state.isGuest(key) || undefined });
 }
 
-/** Callers add fields with `Object.assign`, because a spread makes long member lists slow (findings/node-spread-classes.sh). */
+/**
+ * Returns the fields that all lists of people share. Callers add more with `Object.assign`, because a spread makes long
+ * member lists slow (findings/node-spread-classes.sh).
+ */
 function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
   return {
@@ -202,8 +207,8 @@ const archived = query('archived', {
 });
 
 /**
- * Finds the room that had a name at a log position, even if another room has the name now. If that other room already
- * existed then, both are returned, because a link could mean either.
+ * Finds the room that had a name at a log position, even if another room has the name now. If that other room already existed at the
+ * position, both rooms are returned, because a link to a message with this name and position could mean either.
  */
 function roomsNamedAt(state: ChatState, name: string, position: number | undefined): readonly Room[] {
   const holder = state.roomNamed(name);
@@ -261,7 +266,7 @@ export const membership = feature({
   commands: [join, leave, close, depart],
   events: [
     event('join', {
-      // The field is `asGuest`, because stored events have used the name `guest` for `anonymous`.
+      // The field is named `asGuest` and not `guest`, because old stored events use a field `guest` to mean an anonymous user.
       details: {
         anonymous: optional(flag),
         bot: optional(flag),

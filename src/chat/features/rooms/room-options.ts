@@ -53,12 +53,12 @@ const MAX_LISTED = 64;
 const MAX_INVITED = 500;
 /** For rate limiting, checking whether one bot may post costs as much as scanning this many table entries. */
 const BOT_CHECK_ENTRIES = 8;
-/** The most rooms that an invitee can be in before joining the chat. It bounds the leave events when the invitation is revoked. */
-const MAX_ROOMS_OF_INVITEE = 16;
 /**
- * How many of the rooms that one member has created a person can be in, before that member can no longer add them to
- * rooms without asking.
+ * The maximum number of rooms that an invitee can be added to before they join the chat. It bounds the number of leave
+ * events that revoking the invitation causes.
  */
+const MAX_ROOMS_OF_INVITEE = 16;
+/** Once a person is in this many rooms that one member has created, that member can no longer add them to rooms without their consent. */
 const MAX_ADDED_BY_FOUNDER = 32;
 const on = withDefault(flag, true);
 
@@ -115,8 +115,8 @@ const setRoomOption = roomChange(
 ).publish("turn an option of a room on or off; changing invite-only clears the room's open invitations");
 
 /**
- * Call before changing who may post in a room, so that their clients are told. The returned function posts a notice about the
- * bots that the change has muted.
+ * Call this before changing who may post in a room, so that the clients of the affected people are updated. Call the
+ * returned function after the change; it posts a notice about the bots that can no longer post.
  */
 function watchRoom(
   { application, state, person, author }: Request,
@@ -239,7 +239,10 @@ const invited = query('invited', {
   format: (rows, { room }) => listed(`invited into ${roomLabel(room)}`, rows, formatPerson),
 });
 
-/** `mayDelete` includes renaming and archiving. Retention, and deleting a room with messages, need `mayDeleteHistory`. */
+/**
+ * The query for a room's settings. `mayDelete` also covers renaming and archiving the room. Setting its retention, and
+ * deleting it while it has messages, additionally need `mayDeleteHistory`.
+ */
 const settings = query('settings', {
   summary: "a room's options, retention, number of kept messages and silenced people, and your rights in it",
   args: { room: text },

@@ -52,10 +52,7 @@ const COMMON_FIELDS = {
       to: textTo(5),
       /** Set if the times are in another zone than the person's. */
       timeZone: optional(TimeZone),
-      /**
-       * When the person last resumed their notifications. That ends the quiet hours for the period in which it
-       * happened.
-       */
+      /** When the person last resumed their notifications. Resuming during quiet hours suspends them until their next daily start. */
       resumedAt: optional(count),
     }),
   ),
@@ -117,7 +114,7 @@ function save({ application, state, person }: Request, change: Partial<PersonalS
   if (isBot(person)) return refuse('bot-settings');
   state.table(Settings).merge({ ...change, key: person.key });
   if (change.ignored) application.onAttentionChanged(person.key);
-  // Charge for the size of the settings, because all of them are sent to each of the person's devices again.
+  // Charge the rate limit by the size of all settings, because each change sends all of them to each of the person's devices again.
   const { favourites, keywords, ignored } = state.table(Settings).of(person.key);
   const items = favourites.length + keywords.length + ignored.length;
   application.work.addOutcomes(items);
@@ -131,7 +128,7 @@ const favourite = roomCommand('favourite', { on }, (request, { on }, room): Resu
   const { favourites } = state.table(Settings).of(person.key);
   const others = favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return refuse('own-list-full', MAX_FAVOURITES, 'favourites');
-  // Send the conversation to the person's other devices, whose lists may not include an old one.
+  // Push the conversation's sidebar row to the person's other devices, whose sidebars may not include an old conversation.
   if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
 }).publish('add a room to your favourites; on: false removes it');
@@ -141,7 +138,7 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
   if (word.length > MAX_KEYWORD_UNITS || !/^\S+$/.test(word) || refuseNote(word, state.limits))
     return refuse('bad-keyword', MAX_KEYWORD_UNITS);
   const { keywords } = state.table(Settings).of(person.key);
-  // Charge first: case-folding the keywords is slow, and happens even if the command is then refused.
+  // Charge the rate limit before validating: case-folding the keywords is slow, and happens even if the command is then refused.
   request.application.work.chargeScan(person.key, keywords.join('').length);
   const folded = fold(word);
   const others = keywords.filter((one) => fold(one) !== folded);
