@@ -131,8 +131,9 @@ export class Applier {
   }
 
   /**
-   * Charges each person's rate limit for delivering their commands, and for commands sent through other servers, so that the
-   * limit is cluster-wide. Also requeues the commands that were postponed because the round reached its work limit.
+   * Charges the senders' rate limits for the cost of delivering this round to its recipients. Commands that were sent
+   * through other servers are charged too, so that a rate limit applies across the cluster.
+   * Also requeues the commands that were postponed because the round reached its work limit.
    */
   private chargeRateLimits({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
     const { chat, clients, rateLimiter, pending, options } = this.context;
@@ -226,8 +227,8 @@ export class Applier {
   }
 
   /**
-   * Handles commands that reached the log before earlier ones of their session, by proposing all its pending commands
-   * again, in order.
+   * Handles commands that reached the log before earlier commands of the same session. All pending commands of that
+   * session are proposed again, in order.
    */
   private onGap({ session, expectedSeq }: Gap): void {
     const { pending, options } = this.context;
@@ -236,8 +237,9 @@ export class Applier {
   }
 
   /**
-   * Stops live delivery to a removed device before this round is delivered, because the round may contain messages posted after
-   * the removal. This also applies if the device had closed its session just before.
+   * Stops sending new events to a device that this round has removed from its account, even if the device had just
+   * closed its session. This must happen before the round is delivered, because the round may contain messages posted
+   * after the removal.
    */
   private stopDelivery({ session, refusal }: Closed): void {
     const client = this.context.clients.ofSession(session);
@@ -264,7 +266,10 @@ export class Applier {
   }
 }
 
-/** Counts how many of the commands in an outcome posted a message. Messages that share a sequence number came from one command. */
+/**
+ * Counts how many of the commands that an `Outcome` covers posted a message. One command can post several messages;
+ * these share its sequence number, and count once.
+ */
 function countPosted(messages: readonly EventRun[], { firstSeq, count }: Outcome): number {
   return messages.reduce((sum, { seq, texts }, at) => {
     if (at > 0 && messages[at - 1]?.seq === seq) return sum;

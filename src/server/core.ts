@@ -116,7 +116,10 @@ export class ServerCore {
   private readonly bootstrap: Bootstrap;
   private readonly divergence: Divergence;
   readonly linkProbes: LinkProbes;
-  /** The latest message of each type from each peer, buffered until this server knows which peers have its cluster's log. */
+  /**
+   * The latest message of each type from each peer, held back while this server has no log ID and so cannot tell which
+   * peers belong to its cluster.
+   */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
   private paxosEffects: Effect[] = [];
@@ -418,7 +421,10 @@ export class ServerCore {
     return !this.isActive && this.idleTickMs > 0;
   }
 
-  /** How long after the last tick the next one is due, milliseconds. Any call may shorten it. */
+  /**
+   * The delay from the last tick to the next, in milliseconds. A call to any other method may shorten it, so read it
+   * again after each.
+   */
   get tickMs(): number {
     return this.isIdle ? this.idleTickMs : TICK_MS;
   }
@@ -451,7 +457,10 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Slows ticks when idle, to about two heartbeat intervals. A follower still wakes when the leader's heartbeat is overdue. */
+  /**
+   * Makes an idle server tick only about every two heartbeat intervals. A follower still ticks as soon as the leader's
+   * heartbeat is overdue.
+   */
   private maybeBecomeIdle(nowMs: number): void {
     if (this.isActive || this.context.queries.isSaturated) this.lastActiveMs = nowMs;
     this.isActive = false;
@@ -547,7 +556,7 @@ export class ServerCore {
     return this.options.clock.monotonicMs();
   }
 
-  /** Proposes what is waiting, then returns and clears the accumulated effects. */
+  /** Proposes the commands and file chunks that are queued, then returns and clears the accumulated effects. */
   private take(): readonly ServerEffect[] {
     for (const [assignment, request] of this.applier.firstRequests.splice(0))
       this.requests.onRequest(assignment, request);
@@ -626,7 +635,7 @@ export class ServerCore {
     if (commands.length > 0) this.execute(this.replica.propose(commands, this.nowMs()));
   }
 
-  /** Carries out Paxos effects in order, including new ones that this causes. */
+  /** Carries out Paxos effects in order, including any further effects that carrying them out produces. */
   private execute(effects: readonly Effect[]): void {
     for (const effect of effects) this.paxosEffects.push(effect);
     if (this.draining) return;

@@ -119,7 +119,10 @@ class ServerProcess implements RunningServer {
   private readonly unreached = new Map<string, string>();
   private readonly core: ServerCore;
   private readonly commit: GroupCommit;
-  /** The number of the last request sent. It starts at random, because responses to the previous process may still arrive. */
+  /**
+   * The number of the last request sent to a peer. It starts at a random value, because responses to this server's
+   * previous process may still arrive.
+   */
   private requestId: number;
   /** The latest unanswered request of each type to each peer. */
   private readonly unanswered = new Map<string, { readonly message: PeerMessage; readonly requestId: number }>();
@@ -349,7 +352,10 @@ class ServerProcess implements RunningServer {
     this.onPayload(to, answer, requestId);
   }
 
-  /** The number to send a request under. A retry reuses its number, so that the peer can return the reply that it has cached. */
+  /**
+   * Returns the number that identifies a request to a peer. A retry reuses the number of the first attempt, so that the
+   * peer can return the reply that it has cached.
+   */
   private numberOf(key: string, message: PeerMessage): number {
     const previous = this.unanswered.get(key);
     if (previous && isDeepStrictEqual(previous.message, message)) return previous.requestId;
@@ -358,7 +364,7 @@ class ServerProcess implements RunningServer {
     return this.requestId;
   }
 
-  /** Handles a peer's broadcast, or with `requestId` its reply to that request. */
+  /** Handles a message from a peer: a broadcast, or, if `requestId` is given, the reply to the request with that number. */
   private onPayload(from: number, payload: Uint8Array, requestId?: number): void {
     const envelope = this.peerCodec.decodePeer(payload);
     const drop = (why: string) => this.onBadInput(`${requestId === undefined ? 'PUB' : 'REP'} of server ${from}`, why);
@@ -488,8 +494,8 @@ class ServerProcess implements RunningServer {
 
   /**
    * Closes the sockets, the search index and the storage.
-   * @param isClean true for a requested shutdown. The journal is then checked, because this is the last chance to
-   * rewrite a damaged one from memory
+   * @param isClean true for a requested shutdown. The journal is then checked for damage, because this is the last
+   * chance to rewrite it from memory
    */
   private async end(isClean = false): Promise<void> {
     this.ended = true;

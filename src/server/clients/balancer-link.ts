@@ -3,8 +3,8 @@ import type { Timers } from '../../lib/machine';
 import type { ClientTransport, ConnectionState, Dealer, Frames } from '../../protocol/transport/transport';
 
 /**
- * A balancer's silence is counted in timer ticks and not in elapsed time, so that a pause of this process is not
- * mistaken for it.
+ * The timeout for a silent balancer is counted in this many timer ticks, and not in elapsed time. Otherwise a pause of
+ * this process would look as if the balancer had stopped answering.
  */
 const TICKS_PER_TIMEOUT = 5;
 
@@ -13,7 +13,7 @@ interface LinkOptions {
   readonly timers: Timers;
   readonly timeoutMs: number;
   onFrames(frames: Frames): void;
-  /** Called for each new connection. Frames may have been lost before it. */
+  /** Called each time the connection is established. Frames sent before that may have been lost. */
   onUp(): void;
 }
 

@@ -13,13 +13,17 @@ import type { ServerContext } from '../state/context';
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;
 /**
- * While links are being probed, one heartbeat in this many is padded, to detect a link that drops large packets. While
- * the server takes no clients, every heartbeat is padded, so that a new connection is tested before it is used.
+ * While links are being probed (link-probes.ts), one heartbeat in this many is padded to a large size, to detect a
+ * link that drops large packets. While the server accepts no clients, every heartbeat is padded, so that a new
+ * connection is tested before clients use it.
  */
 const PADDED_EVERY = 4;
 /** When a balancer has been silent for this long, the clients still assigned through it are dropped. Milliseconds. */
 const ABANDONED_MS = 10_000;
-/** A balancer does not acknowledge `unassign`, so it is repeated after this many of its heartbeat replies. */
+/**
+ * A balancer does not acknowledge an `unassign` frame, so the server sends the frame again at each of the balancer's
+ * next heartbeat replies, this many times.
+ */
 export const UNASSIGN_REPEATS = 8;
 
 interface Balancer {
@@ -29,7 +33,7 @@ interface Balancer {
   /** When the balancer last replied; undefined if it never has. */
   heardMs: number | undefined;
   beatDueMs: number;
-  /** How many heartbeats were sent. */
+  /** The number of heartbeats sent to this balancer. */
   beats: number;
   /** The state reported to the balancer in the last heartbeat. */
   reported: { readonly serving: boolean; readonly clients: number };
@@ -83,7 +87,10 @@ export class Balancers {
     this.abandonSilent(nowMs);
   }
 
-  /** Schedules repeats of `unassign`. If it were lost, a client that only listens would never learn that it has no server. */
+  /**
+   * Schedules repeats of the `unassign` frame for a client that this server has dropped. If the frame were lost, a
+   * client that sends no requests would never learn that it must reconnect.
+   */
   onUnassigned(assignment: Assignment): void {
     this.get(balancerOf(assignment)).unassigned.set(assignment, UNASSIGN_REPEATS);
   }
@@ -97,7 +104,11 @@ export class Balancers {
     this.context.sendToAll(this.clientsOf(at), { type: 'alive' });
   }
 
-  /** Stops the server if all balancers refuse it (a single one may have a stale configuration), or if any reports a duplicate ID. */
+  /**
+   * Handles a balancer's refusal of this server. The server stops if all balancers refuse it, or if any reports that
+   * another process has the same server ID. Other refusals are only logged, because one balancer may have a stale
+   * configuration.
+   */
   onRefused(at: number, why: RefuseReason): void {
     const balancer = this.get(at);
     const isNew = !balancer.refuses;
@@ -134,7 +145,10 @@ export class Balancers {
     return !options.servers.includes(options.id) && !hasLeft;
   }
 
-  /** Drops the clients of unresponsive balancers. Runs only when another balancer replies, so that they can reconnect there. */
+  /**
+   * Drops the clients that are connected through unresponsive balancers. This runs only when some other balancer has
+   * just replied, so that those clients have a balancer to reconnect to.
+   */
   private abandonSilent(nowMs: number): void {
     for (const [at, balancer] of this.all.entries()) {
       if (balancer.isAbandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
@@ -145,8 +159,8 @@ export class Balancers {
   }
 
   /**
-   * Drops all clients that were assigned through a balancer. The balancer is told of each one, because it still routes
-   * them here if its heartbeats were only late or lost.
+   * Drops all clients that were assigned through a balancer. The balancer is sent an `unassign` for each client: if
+   * only its heartbeats were late or lost, it would otherwise keep routing those clients to this server.
    */
   private dropClients(at: number): void {
     for (const { assignment } of this.clientsOf(at)) {

@@ -67,7 +67,7 @@ type SessionRequest = Exclude<
 type Query = Exclude<SessionRequest, RequestOf<'submit' | 'active' | 'relay'>>;
 type Done = (bytes: number) => void;
 
-/** Upper bound on the encoded size of a run of events, excluding its texts. */
+/** Upper bound on the encoded size of an event run (consecutive events by one author), excluding its texts. */
 const RUN_BYTES = 512;
 /** Upper bound on the encoded size of the length prefix of one text. */
 const LENGTH_BYTES = 5;
@@ -78,7 +78,7 @@ const MAX_FOUND = 100;
 const MAX_NAMED = 200;
 /** Each millisecond of a search counts as this many bytes against the rate limit, so that nobody can monopolize the index. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
-/** A search is charged to the rate limit for at most this much of its duration. */
+/** A search counts against the rate limit according to its duration, but for at most this many milliseconds. */
 const MAX_PAID_MS = 250;
 /** About how many bytes of message text are compared with the search terms for one response. */
 const MATCHED_BYTES = 32 * 1024;
@@ -87,8 +87,8 @@ const NO_GRANT = 'this export has expired, or a later export has replaced it; st
 const BAD_TICKET = 'this link or login is not valid any more; sign in to the chat, and open the file there';
 
 /**
- * The maximum number of commands in one request. They are proposed together, so this bounds how far a session can exceed its
- * `postBurst`.
+ * The maximum number of commands in one request. A request's commands are proposed together, so this also limits how
+ * far a session can exceed the burst size of its rate limit (`postBurst`).
  */
 export const MAX_SUBMITTED = 128;
 
@@ -230,9 +230,9 @@ export class ClientRequests {
     if ('bad' in group) return this.sendError(client, 0, 'bad-request', group.bad);
     const { session, firstSeq, commands } = group;
     const refuse = (code: string, message: string) => this.sendError(client, 0, code, message, firstSeq);
-    // The client has outcomes for commands that the log lacks: its session was resumed with its gateway after a
-    // rollback that lost commands but no events. End the assignment, so that the client sends an `open`, which detects
-    // the rollback.
+    // The client has seen results of commands that are not in the log. This happens if the log was rolled back, losing
+    // commands but no events, and the session was then resumed together with its gateway. Disconnect the client, so
+    // that it sends a new `open` request, which detects the rollback.
     if (client.via && group.settled > (this.context.chat.sessions.get(client.session)?.lastSeq ?? 0))
       return this.context.unassign(client.assignment);
     if (session !== client.session) return refuse('bad-session', 'the submitted commands belong to another session');
@@ -262,8 +262,8 @@ export class ClientRequests {
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
     if (entry && firstSeq + count - 1 > logged && pending.add(id, logged, firstSeq, count, entry)) return;
-    // The group is not proposed, so no round will report its outcomes. Resend those of the commands that are already
-    // committed.
+    // These commands are not proposed, for example because they are duplicates, so no round will report their results.
+    // Send the stored results of any that are already committed.
     for (const message of messagesOf(session?.outcomes.of(firstSeq, count) ?? [])) this.context.sendTo(client, message);
   }
 
@@ -279,8 +279,8 @@ export class ClientRequests {
   }
 
   /**
-   * Attaches a gateway, after reading the events that it missed. All of the gateway's clients wait for this read, so it
-   * bypasses the queue of reads and does not wait for a damaged file to be repaired.
+   * Attaches a gateway to this server, after reading the events that the gateway missed. All its clients wait for this
+   * read, so the read skips the queue of disk reads, and does not wait for a damaged file to be repaired.
    */
   private onAttach(client: AssignedClient, request: RequestOf<'attach'>, done: Done): void {
     const { session } = client;
@@ -320,7 +320,8 @@ export class ClientRequests {
   }
 
   /**
-   * Runs a read, and repeats it if deleted text was erased meanwhile: the result may hold text that is no longer filtered out.
+   * Runs a read of the history, and repeats it if deleted text was erased from disk meanwhile. The first result could
+   * contain that text, and the filter for deleted content forgets a deletion once it is erased.
    */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
@@ -346,7 +347,8 @@ export class ClientRequests {
     // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
-    // A client that already gets events in real time keeps getting them: its read only fills a gap, or is a late duplicate.
+    // If the client already receives new events as they happen, it continues to: this read then only fills a gap, or is
+    // a late duplicate of an earlier request.
     client.live ||= live && !chat.isWebhook(client.person);
     this.context.sendTo(client, {
       type: 'page',
@@ -365,7 +367,8 @@ export class ClientRequests {
     const size = Math.min(Math.max(limit, 1), this.context.options.limits.server.pageEvents);
     const reading = () => readPageWithThreads(this.roomView(client, key), before || Number.POSITIVE_INFINITY, size);
     this.read(client, id, done, reading, (page) => {
-      // Limit other events to half the page, to leave room for messages. A page without any would look like the room's beginning.
+      // Events that are not messages, such as joins, may fill at most half the page. A page without any message would
+      // look to the client like the beginning of the room.
       const all = this.shown(page.runs);
       const others = all.filter((run) => !isMessage(run));
       const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
@@ -575,7 +578,8 @@ export class ClientRequests {
   /**
    * Resolves a room name to its key. If the client may not read the room, sends it an error and returns undefined. A read takes
    * time and may find messages posted after the reader left the room, so call this again before sending the result.
-   * @param key for that second call, the result of the first: the name may have passed to another room since
+   * @param key in the second call, pass the key that the first call returned, because another room may have taken the
+   * name since
    */
   private readable(client: AssignedClient, id: number, name: WhichRoom, key?: string): string | undefined {
     const { chat } = this.context;
@@ -590,7 +594,10 @@ export class ClientRequests {
     return runs.map((run) => presentViewOf(run, person, this.context.chat));
   }
 
-  /** The leading events that fit in a response page, or in the fraction `share` of one. Always includes the first of `runs`. */
+  /**
+   * Returns as many of `runs`, from the start, as fit in one response page, or in the fraction `share` of a page. The
+   * first run is always included.
+   */
   private fitting(runs: readonly EventRun[], share = 1): readonly EventRun[] {
     const { pageBytes } = this.context.options.limits.server;
     let bytes = 0;
@@ -620,7 +627,11 @@ export class ClientRequests {
     done(JSON.stringify(answer).length + STEP_BYTES * steps);
   }
 
-  /** @param id the ID of the failed query, or 0 @param seq the sequence number of the first refused command, or 0 */
+  /**
+   * Sends an error to a client.
+   * @param id the ID of the failed query, or 0
+   * @param seq the sequence number of the first refused command, or 0
+   */
   private sendError(client: AssignedClient, id: number, code: string, message: string, seq = 0): void {
     this.context.sendTo(client, { type: 'error', id, seq, code, message });
   }

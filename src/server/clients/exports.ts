@@ -1,4 +1,7 @@
-/** Reads one person's profile and messages, page by page, for the holder of an export grant (ADR 91). */
+/**
+ * Reads one person's profile and messages, page by page, for a data export. The requester needs an export grant, which
+ * is a time-limited permission recorded in the log (ADR 91).
+ */
 
 import { ExportGrants } from '../../chat/features/accounts/exports';
 import { pictureOf } from '../../chat/features/files/pictures';
@@ -31,8 +34,8 @@ const ONLY_EDITS = { ...ALL_TARGETS, others: 0n };
 const PROGRESS_MS = 10_000;
 
 /**
- * The progress of one export request. A request takes many reads of the history if the person's next message is far
- * away.
+ * The progress of one request for a page of an export. The request can take many reads of the history, if many
+ * messages by other people come before the exported person's next message.
  */
 export interface Scan {
   readonly request: ExportRequest;
@@ -103,9 +106,10 @@ export function exportedView(run: EventRun, person: Person, chat: ChatState): Wi
  * Reads the next page of a person's messages, scanning rooms in order of ID. The state does not record in which rooms a
  * person has written, so all named rooms are scanned. A page begins at one of the person's messages and stays in that
  * room, so that its bounds reveal nothing about other rooms.
- * @returns `runs` has one run per message, including any that are deleted but not yet erased. `unscanned` is where to
- * continue if this read found no message, and must never be sent to a client. `hasLoss` is true if disk damage has
- * destroyed anybody's messages or edits in the scanned range
+ * @returns an object with these fields:
+ * - `runs`: the person's messages, one per item, including any that are deleted but not yet erased.
+ * - `unscanned`: where to continue if this read found no message. It must never be sent to a client.
+ * - `hasLoss`: whether disk damage has destroyed anybody's messages or edits in the scanned range.
  */
 export function* readExport(context: ServerContext, { person, position }: Grant, from: ExportCursor) {
   const { chat, history, options } = context;

@@ -27,8 +27,8 @@ const BATCH_BYTES = 256 * 1024;
 /** The bytes reserved in a relay message for its fields other than the items. */
 const HEADER_BYTES = 1024;
 /**
- * After a gateway has moved here, this many of its sessions get their standard subscriptions back per tick. Restoring
- * all at once would delay the first posts after the move.
+ * After a gateway has moved to this server, its sessions are subscribed again to their settings and to the chat's
+ * branding, this many sessions per tick. Subscribing all at once would delay the first posts after the move.
  */
 const SUBSCRIBED_PER_TICK = 64;
 
@@ -40,8 +40,8 @@ export class Gateways {
   private readonly codec: ClientCodec;
   private readonly tooLarge = new Throttle(1000);
   /**
-   * The last assignment number given to a hosted client. These numbers are negative, so they never clash with a
-   * balancer's.
+   * The last assignment number (the ID by which this server tracks a client) given to a client behind a gateway. These
+   * numbers are negative, so they never clash with the numbers that balancers assign.
    */
   private lastAssignment: Assignment = 0;
 
@@ -112,7 +112,10 @@ export class Gateways {
     gateway.outbox.push({ type: 'unassign', channel });
   }
 
-  /** Sends a message to direct clients at once, and queues one copy for each gateway with recipients. */
+  /**
+   * Sends a message to clients. Directly connected clients get it at once. For clients behind a gateway, one copy per
+   * gateway is queued.
+   */
   route(clients: readonly AssignedClient[], message: ServerMessage): void {
     const to: Addressee[] = [];
     const hosted = new Map<AttachedGateway, number[]>();
@@ -190,9 +193,9 @@ export class Gateways {
     for (const session of chat.sessions.values())
       if (session.via?.gateway === gateway.session) pushTo(byChannel, session.via.channel, session);
     return [...byChannel].flatMap(([channel, [session, another]]) => {
-      // Do not resume a channel with two sessions: its client has replaced one, and only the client knows which is in
-      // use. Nor resume a session that is already connected to this server in another way, since it is leaving this
-      // gateway.
+      // Do not resume a channel that has two sessions: its client has replaced one session with the other, and only the
+      // client knows which is in use. Also skip a session that is already connected to this server by another route,
+      // because that session is leaving this gateway.
       if (!session?.online || another || clients.ofSession(session.id)) return [];
       const client = this.addChannel(gateway, channel);
       clients.bind(client, session.id);

@@ -1,11 +1,12 @@
 /**
  * Looks up the authors of the messages that a group of commands refers to, such as a message to delete. The state
- * machine cannot read the history, so the result is logged with the group, and every server decides from that copy (ADR
- * 37). Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind
- * the lookup, to preserve their order.
+ * machine cannot read the history, so the authors are written into the log together with the commands, and every
+ * server checks permissions against those logged authors (ADR 37). Mentions and threads are resolved in the same step
+ * (resolve.ts). Later commands of the same session wait for the lookup, to preserve their order.
  *
- * These checks run before the rate limit for commands, and that limit never counts a group that is repeated or dropped.
- * So the checks have a budget of their own (`ServerContext.checks`), which is charged before the work is done.
+ * The rate limit for commands cannot protect these checks: it applies only after them, and does not count duplicate or
+ * dropped commands. So the checks have their own budget (`ServerContext.checks`), which is charged before the work is
+ * done.
  */
 
 import { countOfAll, type Group, messagesNeededBy } from '../../chat/api/commands';
@@ -46,21 +47,30 @@ interface Submitted {
   readonly budgetOwner: PersonKey;
 }
 
-/** The approximate memory of a waiting group besides its bytes. */
+/** The approximate memory that a queued group of commands uses in addition to its encoded bytes. */
 const OVERHEAD_BYTES = 1024;
-/** The fixed cost of checking one command, in bytes of the budget. Its text is charged separately. */
+/**
+ * The fixed cost of checking one command, in bytes, which are the unit of the budget for checks. The command's text is
+ * charged separately.
+ */
 const COMMAND_COST_BYTES = 1024;
-/** The cost, for each person who has notification keywords, of checking whether that person is in the room. */
+/**
+ * The additional cost of a command for each person who has notification keywords. It covers checking whether that
+ * person is in the command's room.
+ */
 const OWNER_BYTES = 8;
 /** The maximum number of messages looked up for one group of commands. Commands that need more are refused, and must be retried. */
 const MAX_LOOKED_UP = 128;
 
 export class MessageChecks {
-  /** Each client's queue of groups. The first group is the one being checked. */
+  /** Each client's queue of command groups that wait to be checked. The first group is being checked now. */
   private readonly waiting = new WeakMap<AssignedClient, Submitted[]>();
   private readonly bytesByBudgetOwner = new Map<PersonKey, number>();
 
-  /** @param onChecked called for each group in order. `entry` is what to propose, or undefined if the group has nothing new */
+  /**
+   * @param onChecked called for each group of commands, in order, once it is checked. `entry` is the log entry to
+   * propose, or undefined if the commands are duplicates that need no proposal
+   */
   constructor(
     private readonly context: ServerContext,
     private readonly onChecked: (client: AssignedClient, group: Group, entry?: Uint8Array) => void,

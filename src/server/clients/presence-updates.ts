@@ -22,7 +22,7 @@ const MAX_AT_ONCE = 1000;
 interface Change {
   readonly key: PersonKey;
   readonly isProfile?: true;
-  /** The nick before the first unsent change, which is the one that other clients still have. */
+  /** The person's nick before their first change that has not been sent yet. Other clients still know the person by this nick. */
   readonly before: string;
   /** The log's position and round at the latest change. */
   readonly position: number;
@@ -34,7 +34,7 @@ export class PresenceUpdates {
   /** The most recently sent changes, kept so that they can be repeated for a gateway that moves to this server. */
   private readonly recent = new Map<string, Change>();
   private appliedRound = 0;
-  /** All changes up to this round were sent. */
+  /** All presence changes up to this round of the log have been sent to the clients. */
   sentRound = 0;
   private dueMs = 0;
   private edition = 0;
@@ -86,8 +86,8 @@ export class PresenceUpdates {
     for (const { key, before, position, isProfile } of changes) {
       const updates = this.presenceOf(key, before, isProfile);
       if (!updates) continue;
-      // Skip rooms that the person joined after this change: the join already showed them as online. A join does not carry the
-      // away text or profile, so no room is skipped if there is one.
+      // Skip the rooms that the person joined after this presence change, because the join event already showed them as
+      // online. A join event carries no away text or profile, so skip no room if the update has either of those.
       const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(
         ([, from]) => from <= position || updates.away !== '' || isProfile,
       );

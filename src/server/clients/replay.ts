@@ -17,7 +17,8 @@ import type { ServerContext } from '../state/context';
 import { sizeOfRun, viewOf } from '../state/delivery';
 
 /**
- * A replay blocks the server, so it is limited in history pages, in bytes, and in deliveries (events times recipients).
+ * Replaying missed events to a gateway blocks the server. A replay is therefore limited to this many history pages,
+ * bytes and deliveries (events multiplied by recipients).
  */
 const MAX_PAGES = 32;
 const MAX_BYTES = 4 * 1024 * 1024;

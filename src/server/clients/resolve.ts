@@ -34,8 +34,8 @@ export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'resolved' }>, 
 type Store = Pick<ServerContext, 'chat' | 'history'>;
 
 /**
- * The maximum number of history lookups for one group of commands. Replies beyond that are left for the client to
- * resend.
+ * The maximum number of messages looked up in the history for one group of commands. If the group has more replies
+ * than that, the client has to send the remaining replies again.
  */
 const MAX_LOOKUPS = 128;
 
@@ -79,14 +79,17 @@ function postsOf(
   }
 }
 
-/** Whether the group has replies or follows a thread, so that it needs `resolveWithHistory`. */
+/** Whether any of the commands replies to a message or follows a thread. Such commands need `resolveWithHistory`. */
 export function refersToMessages({ commands }: Group): boolean {
   return commands.some((command) =>
     carriedBy(command).some((one) => one.type === 'follow' || ('target' in one && one.target)),
   );
 }
 
-/** Whether a text of the group may have a mention or a keyword. This test looks nothing up, and decodes no text. */
+/**
+ * Whether any text in these commands may contain a mention or a notification keyword. This is a cheap test that looks
+ * nothing up and decodes no text.
+ */
 export function mayNotify(chat: ChatState, { commands }: Group): boolean {
   const hasKeywords = chat.table(Settings).customIndex.owners.size > 0;
   return commands
@@ -98,7 +101,10 @@ export function mayNotify(chat: ChatState, { commands }: Group): boolean {
     );
 }
 
-/** Finds the mentions and keywords in a text. @param room a room's key */
+/**
+ * Finds the mentions and notification keywords in a text.
+ * @param room the key, not the name, of the room in which the text is posted
+ */
 export function resolveText(
   chat: ChatState,
   sender: Actor,
@@ -140,8 +146,9 @@ export function resolveTexts(
     const max = Math.floor(MAX_RESOLVED / carried.length);
     for (const [part, one] of carried.entries()) {
       const posts = postsOf(one, hasKeywords, chat.limits.textBytes);
-      // A resolved message is split out of its batch, which the sender can observe. So if anybody in the room has
-      // keywords, resolve every message of the batch. Otherwise the sender could find out other people's keywords.
+      // A message that matches a keyword is split out of its batch of messages, and the sender can observe that. So if
+      // anybody in the room has notification keywords, treat every message of the batch in that way. Otherwise the
+      // sender could find out other people's keywords.
       const resolvesAll = hasBatch && posts[0] && hasKeywords(posts[0].room);
       for (const [offset, post] of posts.entries()) {
         // A text that is too long will be refused, so it is not worth parsing.
@@ -166,7 +173,8 @@ export function* resolveWithHistory(store: Store, sender: Actor, group: Group): 
   for (const { post, max, ...resolution } of resolveTexts(chat, sender, group).filter(({ seq }) => seq > logged)) {
     const { index = 0, isEdit } = post;
     const room = chat.roomsByKey.get(chat.resolveRoom(sender.person, post.room) ?? '');
-    // The first command is always resolved in full, so that resending makes progress.
+    // The lookup limit never applies to the first command. The client resends the commands that exceed the limit, and
+    // each attempt must complete at least one.
     const isAffordable = lookups > 0 || resolution.seq === found[0]?.seq;
     if (index === 0) found.push(resolution);
     else if (isEdit) {
@@ -207,8 +215,8 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
     return later.filter(({ kind }) => kind === 'reply').map(({ author }) => author);
   }
   const parent = yield* messageAt(history, room, index);
-  // A reply with replies of its own is the root of a thread, as in `readThread`. That arises when people answer it
-  // while its segment is damaged and its real root cannot be looked up.
+  // Treat a reply that has replies of its own as the root of a thread, as `readThread` does. This happens if people
+  // answer a reply while its history file is damaged, so that the real root cannot be looked up.
   const isRoot = !parent?.target || (yield* repliersTo(index)).length > 0;
   const root = isRoot ? index : (storedDetails(parent).root ?? parent.target);
   const answered = parent?.author ?? 0;
@@ -217,7 +225,10 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
   return { root, answered, writers: [...new Set([answered, first?.author ?? 0, ...repliers])].slice(0, max) };
 }
 
-/** The log entries for a group. It is split between commands if its resolutions would make one entry too large. */
+/**
+ * Builds the log entries for a group of commands. The group is split into several entries if its resolved mentions and
+ * threads would make a single entry too large.
+ */
 export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { readonly group: Group }>[] {
   const { group, resolved } = whole;
   const values = resolved.reduce((sum, one) => sum + toRow(Resolution, one).flat(2).length, 0);

@@ -1,6 +1,6 @@
 /**
- * Opens sessions. Each assignment gets a nonce, which the client signs. The `open` entry then goes through the log, so that all
- * servers agree on which server has the session.
+ * Opens sessions. Each newly connected client is sent a nonce, which it signs to prove its identity. An `open` entry
+ * then goes through the log, so that all servers agree on which server has the session.
  *
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
@@ -43,7 +43,7 @@ export class Openings {
   /** How many signatures may be verified now. Refilled on each tick. */
   private budget = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
-  /** Open requests that wait for verification: the latest one of each assignment. */
+  /** The requests to open a session whose signatures wait to be verified. Only each client's latest request is kept. */
   private readonly waiting = new Map<Assignment, OpenRequest | LoginRequest>();
 
   constructor(private readonly context: ServerContext) {}
@@ -143,7 +143,7 @@ export class Openings {
       isRelayed,
       via: client.via && { gateway: client.via.gateway.session, channel: client.via.channel },
     });
-    // The groups are copied, because a view would keep the whole received message in memory.
+    // Copy the encoded commands, because a view into the received message would keep that whole message in memory.
     const first =
       sent.type === 'login' ? { after: sent.after, groups: sent.groups.map((one) => Buffer.from(one)) } : undefined;
     client.opening = { bytes, first, proposedAtMs: this.context.nowMs(), retries: 0 };
@@ -151,8 +151,9 @@ export class Openings {
   }
 
   /**
-   * Checks a secret that is used to register a new key. A token may register only the key that is derived from that
-   * token, and an IRC password only a key that a gateway has derived itself.
+   * Checks that a secret may register the new device key in this request. An access token may register only the key
+   * that is derived from that token. An IRC password may register only a key that a gateway has derived itself, and
+   * not one that it relays for a client.
    * @returns the refusal, if any
    */
   private refuseSecret({ via }: AssignedClient, { key, code, isRelayed }: OpenRequest) {
@@ -202,8 +203,9 @@ export class Openings {
       this.budget -= 1;
       return nonce && isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session, url });
     };
-    // The request does not say which URL the signature covers, so try each. It covers no URL if it comes from a browser
-    // at the gateway's own origin, or from a client that is connected directly to a balancer.
+    // The request does not say which URL the client included in its signature, so try each configured URL. The
+    // signature includes no URL if it comes from a browser at the gateway's own origin, or from a client that is
+    // connected directly to a balancer.
     const urls = isRelayed ? [undefined, ...loginUrls] : [undefined];
     if (!urls.some(isSignedWith)) {
       return {

@@ -50,8 +50,8 @@ const INDEX_BYTES = 8;
 const lastMessages = new WeakMap<Room, { readonly index: number; readonly position: number }>();
 
 /**
- * One page of a person's sidebar. New messages may arrive while it is being read, so each row records up to which
- * message it counted.
+ * One page of a person's sidebar (their rooms, with unread counts). New messages may arrive while the page is being
+ * read, so each row records the last message that its unread count covers.
  */
 export class SidebarPage {
   private readonly counted = new Map<string, Omit<SidebarRow, keyof ReturnType<typeof factsOf>>>();
@@ -74,7 +74,8 @@ export class SidebarPage {
     const keys = name
       ? [chat.resolveRoom(this.actor.person, name) ?? '']
       : [...(onlyConversations ? [] : joined.keys()), ...chat.conversations(this.actor.person)];
-    // Pages are ordered by the position at which a membership began, because that does not change between two requests.
+    // Order the rooms by the log position at which the person joined them, because that order stays the same between
+    // the requests for two pages.
     const wanted = keys
       .map((key) => ({ key, start: joined.get(key) ?? (chat.roomsByKey.get(key)?.since ?? 0) + 1 }))
       .filter(({ start }) => start >= from)
@@ -196,8 +197,8 @@ function factsOf(chat: ChatState, actor: Actor, room: Room) {
 }
 
 /**
- * Tells subscribed clients to request sidebar rows again, if a round has changed them in a way that its events do not
- * show.
+ * Tells the clients that watch their sidebar to request its rows again, if a round has changed those rows in a way
+ * that clients cannot work out from the round's events.
  */
 export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, { attention }: Applied): void {
   const changed = new Map<PersonKey, string | undefined>();

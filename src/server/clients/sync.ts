@@ -32,31 +32,39 @@ const BATCH_INTERVAL_MS = 100;
 /** The minimum time between the starts of two sweeps, in which all subscriptions are refreshed. */
 const SWEEP_INTERVAL_MS = 400;
 /**
- * How often the queries that only one session subscribes to are run again while rounds are being applied. Their rows
- * may count posts or expire, and neither triggers a refresh.
+ * How often the subscribed queries that are private to one session are run again, as long as new rounds arrive. Their
+ * results may count posts or may expire, and neither a post nor an expiry triggers a refresh.
  */
 const OWN_FEEDS_INTERVAL_MS = 5000;
 /**
- * How often the queries with the global scope are run again on a timer. They can change without a round, for example
- * when a person's notification pause begins or ends.
+ * How often the subscribed queries that all clients share are run again on a timer. Their results can change without
+ * any new log entry, for example when a person's notification pause begins or ends.
  */
 const CLOCK_INTERVAL_MS = 15_000;
 /**
- * The work limit for one response to a client, one batch of refreshes, or one step of a sweep. If a single query
- * exceeds it, the following batches are delayed to make up for that.
+ * The limit on the work, measured in bytes, for one response to a client, one batch of subscription refreshes, or one
+ * step of the sweep over all subscriptions. If a single query exceeds the limit, the following batches do that much
+ * less work.
  */
 const BATCH_BYTES = 2 * 1024 * 1024;
 /**
- * A batch's work limit is divided into this many shares, and each budget owner may use one. A query whose subscribers
- * have at least this many budget owners is charged to none of them.
+ * The work limit for a batch of subscription refreshes is divided into this many shares, and each budget owner (a
+ * person with their bots) may use one share. A query that at least this many budget owners subscribe to counts against
+ * nobody's share.
  */
 const SHARES = 16;
 const SHARE_BYTES = BATCH_BYTES / SHARES;
-/** The size limit of one response, and the work limit of one turn in the query queue. */
+/**
+ * The maximum size of one response to a subscription request. It also limits the refresh work that a session does each
+ * time it is served by the query queue.
+ */
 const TURN_BYTES = 256 * 1024;
 /** The fixed cost of answering a query. */
 const FEED_BYTES = 512;
-/** How much work one budget owner's commands may cause in immediate refreshes between two batches. */
+/**
+ * A sender's own subscriptions are refreshed immediately after their command. This limits that work, in bytes, per
+ * budget owner and batch interval.
+ */
 const SENDER_BYTES = 32 * 1024;
 /**
  * The approximate memory limit for the subscriptions of one person and their bots. It allows 30 sessions that each have
@@ -72,16 +80,16 @@ interface Feed {
   readonly clients: Set<AssignedClient>;
   digest: number;
   /**
-   * The rows last sent, as JSON. Empty for a feed that belongs to a single session, because nothing would limit their
-   * memory.
+   * The rows last sent to the subscribers, as JSON. They are not kept for a query that is private to one session,
+   * because nothing would limit the memory that such rows use.
    */
   rows: readonly string[];
-  /** The size of the last answer, and the work that it took. */
+  /** The size of the query's last result (`bytes`), and the work of computing it (`cost`), both in bytes. */
   bytes: number;
   cost: number;
   /**
-   * Whether the feed is waiting for a refresh in query queues. It may be in several, and only the first to reach it
-   * refreshes it.
+   * Whether a refresh of this feed is waiting in a query queue. The feed may be in the queues of several subscribers,
+   * but is refreshed only once, by the queue that reaches it first.
    */
   isQueued: boolean;
 }
@@ -89,8 +97,8 @@ interface Feed {
 const UNANSWERED = { digest: 0, rows: [], bytes: 0, cost: 0, isQueued: false };
 
 /**
- * One batch of refreshes: how much work each budget owner has caused, and the feeds postponed for exceeding their
- * shares.
+ * The accounting for one batch of subscription refreshes: how much work each budget owner has caused (`spent`), and
+ * the feeds that were postponed because their subscribers had used up their shares of the batch (`excess`).
  */
 class Batch {
   readonly spent = new Map<PersonKey, number>();
@@ -184,8 +192,8 @@ export class Sync {
   onApplied(entries: readonly Entry[], { changed }: Applied): void {
     const { chat } = this.context;
     this.hasNewRounds = true;
-    // Refresh the recipients of changed urgent messages now. A plain post, which triggers no sweep, can start or end a
-    // page.
+    // Refresh the subscriptions of everybody who is paged by an urgent message that has changed. An ordinary post can
+    // start or end paging, and posts do not trigger the general refresh below.
     for (const { before, after } of chat.table(UrgentMessages).changes)
       for (const number of (after ?? before)?.called ?? [])
         this.touched.scopes.add(chat.personNumbered(number)?.key ?? '');
@@ -244,8 +252,8 @@ export class Sync {
     const owner = this.context.clients.ofSession(String(scope));
     if (!owner) for (const feed of feeds) refresh(feed);
     else if (feeds.length > 0) {
-      // A single session's feeds can be arbitrarily expensive queries, so they run in its query queue and not in the
-      // shared batch.
+      // Queries that are private to one session can be arbitrarily expensive, so they are refreshed through that
+      // session's rate-limited query queue, and not in the batch that all clients share.
       this.cost += FEED_BYTES;
       for (const feed of feeds) feed.isQueued = true;
       this.enqueue(owner, feeds);
@@ -253,8 +261,9 @@ export class Sync {
   }
 
   /**
-   * Refreshes a shared feed, and splits the cost among its subscribers' budget owners. If none of them has enough of
-   * their share of this batch left, the feed is postponed to their own query queues.
+   * Refreshes a query that several clients subscribe to, and splits the cost among their budget owners. If each of
+   * those owners has used up their share of this batch's work limit, the refresh is moved to their own query queues
+   * instead.
    */
   private refreshInBatch(feed: Feed, { spent, excess }: Batch): void {
     const budgetOwners = new Map<PersonKey, AssignedClient>();
@@ -269,16 +278,17 @@ export class Sync {
     );
     for (const budgetOwner of budgetOwners.keys()) addCount(spent, budgetOwner, part);
     if (unused.some((bytes) => bytes >= part)) return this.refresh(feed);
-    // Charge the batch for the remaining shares anyway, or a sweep could move thousands of feeds to the query queue at
-    // once.
+    // Although the refresh is postponed, count what is left of these owners' shares against the batch's work limit.
+    // Otherwise postponing would be free, and one batch could move thousands of feeds to the query queue.
     this.cost += unused.reduce((sum, bytes) => sum + bytes, 0);
     feed.isQueued = true;
     for (const client of budgetOwners.values()) pushTo(excess, client, feed);
   }
 
   /**
-   * The budget owner for a client's subscription. Anybody can create many anonymous users or readers, so all of those
-   * share one budget, except for the few subscriptions about themselves.
+   * Returns whose budget a client's subscription counts against. Anybody can create many anonymous or read-only
+   * visitors, so all visitors share one budget. Only a visitor's few subscriptions to their own data count against a
+   * budget of their own.
    */
   private budgetOwnerFor({ person }: AssignedClient, scope?: Scope): PersonKey {
     const { chat } = this.context;
@@ -327,7 +337,10 @@ export class Sync {
     if (reader) this.publish(feed, reader);
   }
 
-  /** Answers a feed's query as `reader`, and sends any change to its subscribers. @returns all rows, for a new subscriber */
+  /**
+   * Runs a subscribed query with the permissions of `reader`, and sends any changed rows to all its subscribers.
+   * @returns an update with all rows, which a new subscriber needs
+   */
   private publish(feed: Feed, reader: AssignedClient, isNew = false): Update {
     const { call, digest: base, rows: before } = feed;
     const { answer, steps } = answerQuery(call, this.viewerOf(reader));
@@ -352,8 +365,8 @@ export class Sync {
   }
 
   /**
-   * The subscribers who may still read a feed. A subscriber whose access has changed is moved to the feed of their new
-   * scope, and is sent its rows.
+   * Returns the subscribers who may still read a feed (the shared result of one query). A subscriber whose permissions
+   * have changed is first moved to the feed that matches the new permissions, and is sent that feed's rows.
    */
   private readersOf({ call, scope, clients, digest }: Feed): readonly AssignedClient[] {
     for (const client of clients) {
@@ -417,8 +430,9 @@ function overLimit({ call }: Subscription): Update {
 }
 
 /**
- * Whether a log entry may change the result of a subscribed query. Plain posts and read markers are most of the log, so
- * they are ignored here, and no query with shared subscribers may depend on them.
+ * Whether a log entry may change the result of a subscribed query. Ordinary posts and read markers make up most of the
+ * log, so this returns false for them. A query whose result is shared between subscribers must therefore not depend on
+ * either.
  */
 function mayChangeRows(entry: Entry): boolean {
   if (entry.type !== 'group') return true;

@@ -41,7 +41,10 @@ export class TypingUpdates {
     this.waiting.set(budgetOwner, { person: key, room: room.key, on });
   }
 
-  /** Drops the unsent indicator of a person who has just posted. Arriving after the message, it would show them as typing again. */
+  /**
+   * Drops the unsent typing indicator of a person who has just posted. If the indicator arrived after the message, it
+   * would show the person as typing again.
+   */
   onSubmit({ person }: AssignedClient): void {
     for (const [budgetOwner, typing] of this.waiting) if (typing.person === person) this.waiting.delete(budgetOwner);
   }

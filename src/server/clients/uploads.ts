@@ -25,8 +25,8 @@ interface Waiting {
   readonly budgetOwner: PersonKey;
   readonly untilMs: number;
   /**
-   * Lets the session's next chunk be processed. Undefined if the uploader's queue had room, so that nothing was held
-   * back.
+   * Lets the session's next chunk be processed, if that was held back because the uploader had too many chunks queued.
+   * Undefined if nothing was held back.
    */
   readonly release: (() => void) | undefined;
 }
@@ -39,28 +39,31 @@ interface Flight {
 }
 
 /**
- * The maximum number of chunks that are proposed but not committed. By default three fit in one round; more would only
- * delay the posts behind them.
+ * The maximum number of file chunks that are proposed but not yet committed. With the default limits, three chunks fit
+ * in one Paxos round. More would only delay the posts queued behind them.
  */
 const FLIGHT_CHUNKS = 3;
 /** Once a person has this many file chunks queued here, their further requests are held back (query-queue.ts). */
 const QUEUED_CHUNKS = 8;
 /**
- * Each byte of a rejected chunk counts as this many against the query budget. The balancer refunds only stored chunks
- * to the client's traffic allowance, so this slows a client down before the balancer starts to drop its frames.
+ * Each byte of a rejected file chunk counts as this many bytes against the query budget. Rejected chunks also use up
+ * the client's traffic allowance at the balancer, which exempts only stored chunks. The high cost slows such a client
+ * down before the balancer starts to drop its frames.
  */
 const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;
 /**
- * While people are posting, one person's chunks may occupy the log for this many milliseconds per second, after an
- * initial burst of `UPLOAD_BURST_MS`. Continuous uploads at full speed would delay every post.
+ * While people are posting, one person's file chunks may be in flight (proposed but not committed) for this many
+ * milliseconds per second, after an initial burst of `UPLOAD_BURST_MS`. Continuous uploads at full speed would delay
+ * every post.
  */
 export const UPLOAD_MS_PER_SEC = 125;
 export const UPLOAD_BURST_MS = 10_000;
 /**
- * The rate limit always allows this many full chunks (1 MB) per second. In a cluster with distant servers, rounds take
- * long but are mostly idle time, so a limit on time alone would be too strict.
+ * An uploader may always send this many full chunks (1 MB) per second, whatever `UPLOAD_MS_PER_SEC` allows. With
+ * distant servers a round takes long but is mostly spent waiting for the network, so a limit on time alone would be
+ * too strict.
  */
 const MIN_CHUNKS_PER_SEC = 16;
 /** Uploads are rate limited only within this time after a post, milliseconds. */
@@ -76,7 +79,7 @@ export class Uploads {
   private waiting: readonly Waiting[] = [];
   /** The rate limit of each recent uploader, in milliseconds for which their chunks may be in flight. */
   private readonly rates = new Map<PersonKey, TokenBucket>();
-  /** The post counter's last seen value, and when it last changed. */
+  /** The total number of posts when it was last checked, and when that number last changed. This shows whether people are posting. */
   private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
 
@@ -122,8 +125,8 @@ export class Uploads {
   }
 
   /**
-   * Finishes the proposed batch of chunks if it is committed or has timed out, and proposes the next batch. Call this
-   * after every event.
+   * Finishes the proposed batch of file chunks if it is committed or has timed out, and proposes the next batch. Call
+   * this after each input that the server handles.
    */
   settle(): void {
     const { posts } = this.context.counters;
@@ -136,7 +139,7 @@ export class Uploads {
     if (!this.checkpoints.isBehind) this.startFlight();
   }
 
-  /** Proposes the chunks in flight. Call this again after a leader change, which may have lost the proposal. */
+  /** Proposes the current batch of file chunks to the log. Call this again after a leader change, which may have lost the proposal. */
   propose(): void {
     if (this.flight && !this.checkpoints.isBehind) this.context.propose(this.flight.chunks.map(({ entry }) => entry));
   }

@@ -31,11 +31,14 @@ import type { ServerContext } from '../state/context';
 const KEPT_SNAPSHOTS = 2;
 /** How many snapshots in a row may be skipped when checkpoints come due faster than they can be written. */
 const MAX_SKIPPED = 4;
-/** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
+/**
+ * While a damaged file blocks the writing of checkpoints, only this many of the newest queued checkpoints keep their
+ * copy of the chat state in memory. The snapshots of the others are skipped.
+ */
 const MAX_DUE = 8;
 /**
- * Each byte delivered to clients counts this much towards the next checkpoint. It is below 1 because events are smaller
- * on disk.
+ * A checkpoint is due once the rounds add up to a certain size. For that sum, each byte that a round delivers to
+ * clients counts as this fraction of a byte, because events are smaller on disk than on the wire.
  */
 const WORK_SHARE = 1 / 2;
 
@@ -65,7 +68,7 @@ interface Checkpoint {
 
 interface Kept extends Pick<Snapshot, 'round' | 'file' | 'parts' | 'segments'> {
   readonly lastErasure: LastErasure;
-  /** Whether the snapshot's segments are free of everything deleted before `lastErasure`. */
+  /** Whether all content deleted before `lastErasure` has been removed from the history segments that this snapshot lists. */
   readonly isErased: boolean;
 }
 
@@ -89,13 +92,19 @@ export class Checkpoints {
   private writing = 0;
   private isCleaningUp = false;
   private cleanupAtMs = 0;
-  /** The latest erasure of deleted text whose cleanup is done, meaning that all older snapshots have been removed. */
+  /** The latest erasure of deleted text for which all older snapshots, which still contained that text, have been removed. */
   cleanedUp = NEVER_ERASED;
-  /** Whether deleted text may still be on disk after the last cleanup, because of a damaged segment or its repair. */
+  /**
+   * Whether deleted text may still be on disk after unused files were last removed. That happens if a history segment
+   * is damaged, or if repairing it brought the text back.
+   */
   hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
-  /** Whether unused files are being removed right now. A restore waits meanwhile, because it might need one of them. */
+  /**
+   * Whether unused files are being removed right now. A restore from a peer's snapshot waits meanwhile, because that
+   * snapshot might list one of those files.
+   */
   removing = false;
 
   /**
@@ -118,8 +127,8 @@ export class Checkpoints {
   }
 
   /**
-   * Whether the unwritten checkpoints have reached half the backlog at which posts are held back (`isFarBehind`).
-   * Uploads are paused at this earlier point, so that posts need not be.
+   * Whether so many checkpoints wait to be written that uploads must pause. The threshold is half that of
+   * `isFarBehind`, which holds back posts, so that pausing uploads usually spares the posts.
    */
   get isBehind(): boolean {
     return this.areTooMany(2 * this.due.filter(({ isFull }) => isFull).length);
@@ -136,8 +145,8 @@ export class Checkpoints {
   }
 
   /**
-   * Whether a checkpoint with an erasure is queued or being written. False while a damaged file blocks it, which may
-   * last days.
+   * Whether a checkpoint that erases deleted text is queued or being written. Returns false while a damaged file
+   * blocks the checkpoints, because that may last for days.
    */
   get isErasing(): boolean {
     return this.due.some(({ erasure }) => erasure) && !this.context.files.isBackgroundBlocked;
@@ -226,15 +235,17 @@ export class Checkpoints {
   }
 
   /**
-   * Whether unused files may be removed. Not while committed rounds are missing: a server that has lost snapshots or
-   * rounds may still have later segments, and those could be the only intact copies in the cluster.
+   * Whether unused files may be removed. They must be kept during a restore or repair, and while this server is
+   * missing committed rounds. A server that has lost snapshots or rounds may still have later history segments, which
+   * look unused but could be the only intact copies in the cluster.
    */
   private get mayRemove(): boolean {
     return !this.keepsAll() && !this.context.view().hasGaps;
   }
 
   /**
-   * Whether this many unwritten checkpoints call for backpressure. False while a damaged file blocks them, which may take days.
+   * Whether this many unwritten checkpoints are enough to slow down new writes. Returns false while a damaged file
+   * blocks the checkpoints, because the chat must not be held up for the days that a repair may take.
    */
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.context;
@@ -309,7 +320,8 @@ export class Checkpoints {
     // The iterator over the state can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
     checkpoint.walk = undefined;
     const { snapshotBytes, snapshotPartBytes: partBytes } = this.context.options.limits.server;
-    // Snapshots alternate between the copies of their parts, so that one damaged file cannot ruin both that are kept.
+    // Each part of a snapshot can be stored in two copies, and consecutive snapshots alternate between them. One
+    // damaged file then cannot ruin both of the snapshots that are kept.
     const copy = Math.floor(size / snapshotBytes) % PART_COPIES;
     const earlier = this.latest?.parts ?? [];
     const parts = yield* writeParts(walk.image, { partBytes, copy, earlier });

@@ -32,23 +32,25 @@ import type { Checkpoints } from './checkpoints';
  */
 const GAP_MS = 10_000;
 /**
- * The ID prefix of the disk event that all servers were reverted. Only a client that has seen a longer log reveals it.
+ * The ID prefix of the disk event which reports that the disks of all servers were reverted to an older state. The
+ * servers notice this only when a client connects that has seen more events than the log has.
  */
 const REVERT_OF_ALL = 'revert of all ';
 
 export class DiskEventReports {
   /**
-   * The disk events that are not in the log yet. An event about the last copy of some data stays here until an admin
-   * acknowledges it. That protects the copy after a restart, when an erasure may resume before the event has been
-   * replayed from the log.
+   * The disk events that are not in the log yet. An event which says that a quarantined file may be the last copy of
+   * lost data stays here longer, until an admin acknowledges it. Erasures spare the file while the event is listed
+   * here. The log alone would not protect it, because after a restart an erasure may resume before the event is
+   * replayed.
    */
   private pending: readonly DiskEvent[];
   /** The current content of the file `incidents`, which preserves `pending` across a restart. */
   private note: string;
   private dueMs = 0;
   /**
-   * The names of the segments of which no server has an intact copy. `survey` tracks the count of the messages lost
-   * with them.
+   * The names of the history segments of which no server has an intact copy. `survey` says whether the messages that
+   * were lost with them still have to be counted.
    */
   private readonly lost = new Set<string>();
   private survey: 'done' | 'due' | 'running' = 'done';
@@ -88,7 +90,8 @@ export class DiskEventReports {
   }
 
   /**
-   * Whether this server's quarantine folder may hold the last copy of lost data. Erasures must then keep that folder.
+   * Whether this server's quarantine folder, where damaged files are set aside, may hold the only remaining copy of
+   * data that the cluster has lost. An erasure of deleted text must then leave that folder alone.
    */
   get hasLastCopy(): boolean {
     return this.pending.some(isAboutLastCopy);
@@ -110,7 +113,7 @@ export class DiskEventReports {
   /** Call when no server can supply a damaged file. */
   onLost(name: string): void {
     if (isSegment({ name })) {
-      // A damaged file can get worse, so count the lost messages again once in each cycle of the scrubber.
+      // The damage to a file can spread, so count its lost messages again once per cycle of the scrubber (scrubber.ts).
       const isStale =
         this.context.nowMs() - this.surveyedAtMs >= (this.context.options.scrubMs ?? Number.POSITIVE_INFINITY);
       if (!this.lost.has(name) || isStale) this.survey = 'due';
@@ -141,9 +144,9 @@ export class DiskEventReports {
     // Ignore unusable devices, and rollbacks caused by `synod verify --repair`, which has already reported what it
     // lost.
     if (!device || !chat.isUsable(device) || !epoch || epochs.some(({ id }) => id.startsWith(REPAIR_EPOCH))) return;
-    // After a revert, clients that saw the old log keep reconnecting for weeks, and must not each cause a report. An
-    // acknowledged revert is followed by a new report only if the client's position conflicts with an epoch that began
-    // since this process started.
+    // After a revert, clients that saw the old log keep reconnecting for weeks, and must not each cause a report. Once
+    // an admin has acknowledged a revert, report another only if the events that the client has seen conflict with a
+    // part of the log (an epoch) that began after this process started.
     const isSinceStart = epoch.from > this.start.position;
     const known = isSinceStart ? this.open : [...chat.table(DiskEvents).rows(), ...this.pending];
     if (known.some(({ id }) => id.startsWith(REVERT_OF_ALL))) return;

@@ -23,18 +23,22 @@ export class Eraser {
   /** For each server, the position up to which it is known to have erased all deleted content. */
   readonly positions = new Map<number, number>();
   /**
-   * Whether the file `erased` records the erasure `finished` as complete, in which case a restart does not clean up
-   * again.
+   * Whether the marker file `erased` says that the latest erasure (`finished`) is complete. If it does, a restarted
+   * server does not repeat the removal of old files.
    */
   private isMarkedComplete = false;
   private isFinishing = false;
   /**
-   * Whether the last erasure kept the quarantine folder because it may hold the last copy of lost data. The erasure is
-   * then repeated once an admin has acknowledged that disk event.
+   * Whether the last erasure of deleted text left the quarantine folder in place, because a damaged file in it may be
+   * the only remaining copy of lost data. The erasure is repeated once an admin has acknowledged the report of that
+   * loss.
    */
   private hasSpared = false;
   private proposeAtMs = 0;
-  /** The deadline for truncating the log even if a peer still needs it; undefined if no erasure is waiting. */
+  /**
+   * When an erasure of deleted text will truncate the log even though a lagging peer still needs those rounds;
+   * undefined if no erasure is waiting for a peer.
+   */
   private cutAtMs: number | undefined;
 
   constructor(
@@ -117,7 +121,10 @@ export class Eraser {
   }
 }
 
-/** The on-disk marker of a finished erasure. The timestamp distinguishes it from one at the same round of another log. */
+/**
+ * The content of the marker file that records a finished erasure. It includes a timestamp, because another log could
+ * have an erasure at the same round.
+ */
 function markOf({ round, monotonicTime }: LastErasure): string {
   return `${round} ${monotonicTime}\n`;
 }

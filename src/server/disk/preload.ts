@@ -24,7 +24,7 @@ export class Preload {
     }
     if (this.isRunning || this.left.length === 0) return;
     this.isRunning = true;
-    // A damaged file ends the work. The next tick continues with the other files.
+    // A damaged file ends the loading early. The next tick continues with the remaining files.
     files.runOnce(load(history, this.left), () => {
       this.isRunning = false;
     });

@@ -15,8 +15,8 @@ import type { DiskEventReports } from './disk-event-reports';
  */
 const JOURNAL_MS = 1000;
 /**
- * How many times per cycle the whole journal is read. It is small, and holds this disk's only copy of the newest
- * messages.
+ * How many times the whole journal is read during one scrub of all files. The journal is read more often because it is
+ * small, and holds this disk's only copy of the newest messages.
  */
 const JOURNAL_READS = 24;
 

@@ -23,7 +23,10 @@ import { expireOverdueMessages } from './overdue-messages';
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
 
-/** `offlineAfterMs` is multiplied by this while clients are still reconnecting after a failure. */
+/**
+ * While clients are still reconnecting after a failure, a missing session is marked offline only after this multiple of
+ * `offlineAfterMs`.
+ */
 const RECOVERY_FACTOR = 4;
 
 const NO_MAJORITY = 'too few servers are connected; your messages will be sent when they are back';
@@ -33,7 +36,7 @@ export class Housekeeping {
   private touchDueMs: number;
   /** When the current leader was elected. */
   private leaderSinceMs = Number.NEGATIVE_INFINITY;
-  /** The problem that the clients were told about; '' if there is none. */
+  /** The text of the outage notice (no majority, or no leader) that the clients were sent; '' if there is no outage. */
   private outage = '';
   private lostMajorityAtMs: number | undefined;
   /** Sessions whose client disconnected, and when to mark each one offline. Keyed by the ID of the log entry that opened it. */
@@ -42,12 +45,15 @@ export class Housekeeping {
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, { readonly session: string; readonly sinceMs: number }>();
   /**
-   * When this server last lacked a majority. Clients could not reconnect until then, so their grace period starts
-   * there.
+   * When this server last had no contact with a majority. Clients could not reconnect before that time, so the grace
+   * period before they are marked offline starts from it.
    */
   private unavailableAtMs = Number.NEGATIVE_INFINITY;
 
-  /** When to propose the next sweep, if the last one had more to clean up than fits in one round. */
+  /**
+   * When to propose the next `sweep` entry, which removes expired data. Finite only if the last sweep found more to
+   * remove than fits in one round.
+   */
   private sweepDueMs = Number.POSITIVE_INFINITY;
 
   private readonly preload: Preload;
@@ -119,8 +125,8 @@ export class Housekeeping {
 
   /**
    * Handles a client that the balancer reports as gone.
-   * @param hasLeft false if the cause is a failure in the cluster. The client is then expected back, so its session
-   * stays online until `unassignMissed` times it out
+   * @param hasLeft false if the client was cut off by a failure in the cluster. It is then expected to reconnect, so
+   * its session stays online until `unassignMissed` times it out
    */
   onGone(assignment: Assignment, hasLeft: boolean): void {
     const client = this.context.clients.unassign(assignment);
@@ -165,8 +171,9 @@ export class Housekeeping {
   }
 
   /**
-   * Marks sessions as offline that have not returned after a failure. The log has no per-session keepalives that could time out, so
-   * each server does this for its own former sessions, and the leader for servers that are silent or have no clients.
+   * Marks sessions as offline whose clients have not reconnected after a failure. The log has no per-session
+   * keepalives that could time out. So each server checks the sessions that the log assigns to it, and the leader also
+   * checks the sessions of servers that are silent or have no clients.
    */
   private unassignMissed(now: number, leads: boolean): void {
     const { options, chat, clients, propose, view } = this.context;
@@ -198,7 +205,8 @@ export class Housekeeping {
       if (now < dueMs) break;
       this.disconnected.delete(assignment);
       if (chat.sessions.get(session)?.assignment !== assignment) continue;
-      // A session that has moved with its gateway keeps its assignment.
+      // A session that has moved to another server with its gateway keeps its assignment ID, so the check above does
+      // not detect that move.
       const hasMoved = (serverOf(chat.sessions, session) || options.id) !== options.id;
       if (hasMoved || clients.ofSession(session)?.openId === assignment) continue;
       this.context.propose([encodeEntry({ type: 'unassign', session, assignment })]);

@@ -13,7 +13,10 @@ const POLL_MS = 100;
 const MAX_AT_ONCE = 256;
 
 export class Leases {
-  /** When each claim on a lock expires. A renewal replaces the `Claim` object, and so starts a new deadline in this map. */
+  /**
+   * When each claim on a lock expires. A renewal replaces the `Claim` object, so the renewed claim has no entry here
+   * and gets a new deadline.
+   */
   private readonly dueMs = new WeakMap<Claim, number>();
   private pollDueMs = 0;
 

@@ -1,7 +1,8 @@
 /**
- * Expires old direct messages that the regular sweep cannot find (ADR 90). The sweep relies on retention marks, which
- * record how far a room's messages had got at a certain time. Some messages have no mark, such as those from before
- * 0.5.0, so the leader reads their times from the history and proposes their expiry.
+ * Expires old direct messages that the regular retention sweep cannot find (ADR 90). That sweep relies on retention
+ * marks, each of which records a room's last message at a certain time. Some messages, such as those written before
+ * version 0.5.0, are covered by no mark. For these, the leader reads their times from the history and proposes their
+ * expiry.
  */
 
 import { ChatRetention, dueFloor, type Mark } from '../../chat/state/retention';
@@ -24,15 +25,17 @@ export function expireOverdueMessages(context: ServerContext): void {
   const { chat, logClock, files, propose, options } = context;
   const { ageMs } = chat.table(ChatRetention).of();
   if (ageMs === 0) return;
-  // Messages carry only wall-clock times. Use the earlier of the two log clocks, so that a wall clock that jumps ahead
-  // cannot delete messages early.
+  // Messages carry only wall-clock times. Compare them with the log's wall time or its monotonic time, whichever is
+  // earlier, so that a wall clock that jumps ahead cannot delete messages early.
   const cutoff = Math.min(logClock.now.time, logClock.now.monotonicTime) - ageMs;
-  // Regular retention marks are less than a sixteenth of the retention period apart. Selecting only conversations that
-  // are overdue by more than that leaves the messages with marks to the sweep.
+  // Select only conversations whose oldest message is overdue by more than a sixteenth of the retention period.
+  // Retention marks are closer together than that, so the regular sweep has already expired any message that a mark
+  // covers.
   const rooms = [...chat.roomsByKey.values()]
     .filter(({ floor, messages }) => messages > floor.index && floor.nextTime < cutoff - ageMs / 16)
     .filter((room) => isConversation(room.key) && !dueFloor(room, ageMs, logClock.now.monotonicTime));
-  // Start at a random conversation. Those with damaged history stay overdue, and could otherwise fill every pass.
+  // Start at a random conversation. A conversation with a damaged history stays overdue, so enough of those at the
+  // start of the list would keep the others from ever being read.
   const first = rooms.length > MAX_READ_CONVERSATIONS ? randomInt(options.random, 0, rooms.length) : 0;
   const chosen = [...rooms.slice(first), ...rooms.slice(0, first)].slice(0, MAX_READ_CONVERSATIONS);
   function* reading(): Work<readonly Uint8Array[]> {
@@ -47,8 +50,9 @@ export function expireOverdueMessages(context: ServerContext): void {
 }
 
 /**
- * Finds the retention mark just before the room's first event at or after `cutoff`. If the pass reaches its block limit
- * first, returns a mark for the last event that it read. Undefined if there was nothing to read.
+ * Finds the point up to which a room's history has expired: just before its first event at or after the time `cutoff`.
+ * If `MAX_BLOCKS` blocks are read before that event is found, returns the point after the last event read.
+ * @returns undefined if there was nothing to read
  */
 function* floorBefore(history: History, room: Room, cutoff: number): Work<Mark | undefined> {
   let to: Mark | undefined;
@@ -58,7 +62,8 @@ function* floorBefore(history: History, room: Room, cutoff: number): Work<Mark |
     if (!block) return undefined;
     for (const run of runsOf(block).filter((one) => lastPositionOf(one) > room.floor.position)) {
       if (isMessage(run)) index = run.index + run.texts.count - 1;
-      // The time of a lost message is unknown, and a peer may still have it. So it expires with the event after it.
+      // The time of a message lost to disk damage is unknown, and a peer may still have the message. So let it expire
+      // together with the next readable event.
       if (run.kind === 'lost') continue;
       if (run.time >= cutoff) return { ...(to ?? room.floor), nextTime: run.time };
       to = { position: lastPositionOf(run), index, time: run.time, nextTime: run.time };

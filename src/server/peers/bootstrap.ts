@@ -2,7 +2,8 @@
  * Decides which servers may bootstrap a cluster, that is, start a new log. A server without data may do so only if its
  * folder has a permit file, because an empty folder could also be a volume that is not mounted (ADR 72).
  *
- * Servers restored from a backup agree on a new log ID at their first start (ADR 27). Paxos is paused until then.
+ * Servers restored from a backup agree on a new log ID at their first start (ADR 27), and Paxos is paused until then.
+ * Each data folder has a random ID, called `disk` here and "name" in this overview:
  *
  *   NoLogId(disk) ─▶ everybody      announces that this data folder was restored, with the folder's random name
  *   the lowest ID of a majority     commits the first round by itself: the log ID, with the names of these folders
@@ -10,8 +11,9 @@
  *
  * A server that starts later joins the log that a majority has (peer-logs.ts).
  *
- * Invariant: a folder joins one log, and votes only after that is durable. So at most one log gets a majority, even if two are
- * started at once. The names are random, so the log of an earlier restore never names a folder of this restore.
+ * Invariant: a data folder joins only one log, and its server votes only after that choice is durable. So at most one
+ * log gets a majority, even if two are started at once. Folder IDs are random, so the log of an earlier restore never
+ * lists a folder of this restore.
  */
 
 import { Digest } from '../../chat/values/digest';
@@ -27,7 +29,10 @@ import type { PeerLogs } from './peer-logs';
 const WAITING_MS = 10_000;
 
 export class Bootstrap {
-  /** Peers restored from the same backup that have joined no log yet: each one's folder name, and when it was last announced. */
+  /**
+   * The peers that were restored from the same backup and have joined no log yet: the random ID of each one's data
+   * folder, and when the peer last announced it.
+   */
   private readonly offers = new Map<number, { readonly disk: string; readonly atMs: number }>();
   /** The IDs of the restored data folders that are ready to start the new log, and since when that set has been unchanged. */
   private ready = { disks: '', sinceMs: 0 };
@@ -37,7 +42,7 @@ export class Bootstrap {
 
   /**
    * @param hasPermit whether the data folder has the permit file that allows bootstrapping a new cluster
-   * @param disk the name of this server's folder; undefined until it is durable
+   * @param disk returns the random ID of this server's data folder; undefined until that ID has been written to disk
    * @param commit commits a value as the next round
    */
   constructor(

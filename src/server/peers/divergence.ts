@@ -9,8 +9,9 @@
  *
  * The state digest covers every row of the state, and a hash chain over the events and outcomes of all earlier rounds.
  *
- * That chain is permanent, so it excludes message texts, which can be erased. A second digest, over the rounds' values,
- * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
+ * The hash chain is permanent, so it leaves out message texts, which can be erased. A second digest, over the raw
+ * bytes of the rounds, covers the texts. That digest is kept only in memory and starts anew at each checkpoint,
+ * because from then on the hashes of the history segments protect the texts (ADR 13).
  */
 
 import { Digest } from '../../chat/values/digest';
@@ -27,15 +28,21 @@ const KEPT_ROUNDS = 4096;
 type Digests = Pick<StateDigest, 'round' | 'digest' | 'values' | 'since'>;
 
 export class Divergence {
-  /** The digests before each of the latest rounds. Those of round r are at index r modulo KEPT_ROUNDS. */
+  /** The state digests from before each of the latest rounds, in a ring buffer: round r is at index r modulo `KEPT_ROUNDS`. */
   private readonly digests: (Omit<Digests, 'digest'> & { digest(): string })[] = [];
   /** The running digest of the rounds' values since the last checkpoint. */
   private values = new Digest();
-  /** Digests of peers that are ahead of this server, to be compared when it gets there. */
+  /**
+   * The state digests received from peers that are ahead of this server. Each is compared once this server has reached
+   * the same round.
+   */
   private readonly waiting = new Map<ServerId, StateDigest>();
   /** The latest round at which each peer had the same state. */
   private readonly equalAt = new Map<ServerId, Round>();
-  /** The first round at which each peer differed; removed once it is equal again. */
+  /**
+   * For each peer whose state differs from this server's, the first round at which it differed. The entry is removed
+   * once the states match again.
+   */
   private readonly differsAt = new Map<ServerId, Round>();
   private sendDueMs = 0;
 

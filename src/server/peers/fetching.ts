@@ -8,9 +8,12 @@ import { completeFile } from '../../store/history/copying';
 import { call } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 
-/** Backoff for a peer that did not respond or has a damaged copy, in request timeouts. */
+/** How long to avoid a peer that did not respond or has a damaged copy of a file, as a multiple of the request timeout. */
 const BACKOFF_TIMEOUTS = 6;
-/** A stalled transfer moves to another peer only after this many request timeouts, because it then restarts from the beginning. */
+/**
+ * A stalled download moves to another peer only after this many request timeouts, because moving restarts the file from
+ * the beginning.
+ */
 const STALL_TIMEOUTS = 6;
 /** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
 const MAX_WRONG_COPIES = 4;
@@ -218,7 +221,10 @@ export class Fetching {
     this.onGone(file, this.sources.areAllIn([...without]));
   }
 
-  /** Handles a timeout or a busy reply. Lets another peer take over if this one has sent nothing yet, or nothing for too long. */
+  /**
+   * Handles a chunk request that timed out or was answered with "busy". The download moves to another peer if the
+   * current peer has sent no data yet, or none for too long.
+   */
   private onNoData(transfer: Transfer): void {
     const isStuck = transfer.progressAtMs <= this.context.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);

@@ -22,8 +22,8 @@ export class FileSender {
   /** No further chunk is read before this time, on the monotonic clock. */
   private freeAtMs = 0;
   /**
-   * The number of events and of posts when the last chunk was read, to tell whether people are posting. The events
-   * alone would not show that, because uploads create events too.
+   * The total numbers of events and of posts when the last chunk was read, to tell whether people have posted since.
+   * The number of events alone would not show that, because uploads create events too.
    */
   private position = 0;
   private posts = 0;

@@ -40,8 +40,9 @@ export class LinkProbes {
   }
 
   /**
-   * Announces a probe to the peers. Call this before the tick sends any padded message: on a faulty link, the
-   * announcement would be stuck behind that message.
+   * Starts a probe of the links if one is due, and announces it to the peers. Call this before sending any padded
+   * message in the same tick: on a link that drops large packets, the announcement would be stuck behind the padded
+   * message.
    */
   tick(isServing: boolean): void {
     const { nowMs, send } = this.context;

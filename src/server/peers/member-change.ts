@@ -32,7 +32,10 @@ export class ChangeOfMembers {
     readonly remove: readonly number[],
   ) {}
 
-  /** The reason to refuse the membership change before it starts, if any. @param reports one per reachable server; not empty */
+  /**
+   * Returns the reason to refuse the membership change before it starts, if there is one.
+   * @param reports the report of each reachable server; there must be at least one
+   */
   objection(reports: readonly MemberReport[]): string | undefined {
     const latest = latestOf(reports) as MemberReport;
     const future = this.futureOf(latest);
@@ -44,7 +47,10 @@ export class ChangeOfMembers {
     return `this change would leave no majority: of the future members ${future.join(', ')}, the servers ${silent.join(', ')} do not answer; start them, or remove these instead`;
   }
 
-  /** Decides the next step of the membership change. @param reports one per reachable server */
+  /**
+   * Decides the next step of the membership change.
+   * @param reports the report of each reachable server
+   */
   next(reports: readonly MemberReport[]): NextStep {
     const latest = latestOf(reports);
     if (!latest) return { type: 'wait', reasons: ['no server answers'] };

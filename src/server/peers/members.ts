@@ -13,7 +13,10 @@ import type { ServerContext } from '../state/context';
 const LOST_MS = 10_000;
 
 export class Members {
-  /** The IDs of this server's disk and process, which a membership change must include; undefined until they are durable. */
+  /**
+   * The IDs of this server's data folder and process. A membership change must list them for each future member.
+   * Undefined until they have been written to disk.
+   */
   ticket: Ticket | undefined;
   /** The newest protocol version of each peer that has sent a message on its current connection. */
   private readonly versionOfPeer = new Map<number, number>();
@@ -64,8 +67,8 @@ export class Members {
   }
 
   /**
-   * @param isRestoring whether a peer's history is being fetched. No round is committed meanwhile, which needs no
-   * warning
+   * @param isRestoring whether this server is fetching a peer's history. It commits no rounds during that time, so the
+   * warning about a server that receives no rounds is suppressed
    */
   tick(nowMs: number, isRestoring = false): void {
     if (isRestoring) this.lastCheck = undefined;
@@ -135,8 +138,9 @@ export class Members {
   private maybeEnableVersion(nowMs: number): void {
     const { options, chat, propose, log, view } = this.context;
     const { role, peers } = view();
-    // A member that is not connected is assumed to support only the oldest version. It thus delays the newest version,
-    // but not the oldest, which must be enabled before this server serves any client.
+    // Assume that a member which is not connected supports only the oldest protocol version. Its absence then keeps
+    // newer versions from being enabled. The oldest version can still be enabled, which is necessary before this server
+    // serves any client.
     const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? OLDEST_VERSION));
     if (role !== 'leader' || !hasLogId(chat.logId) || chat.isEnabled(version)) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;

@@ -120,7 +120,10 @@ export class PeerLogs {
     return peerLog;
   }
 
-  /** Tracks how long the peer has been leader. One that lacks a majority would step down after an election timeout. */
+  /**
+   * Tracks how long the peer has been leader. A leader without a majority steps down after an election timeout, so
+   * staying leader for longer proves that it has one.
+   */
   private noteLeading(peerLog: PeerLog, { ballot }: Heartbeat): void {
     const { clock, limits } = this.context.options;
     const nowMs = clock.monotonicMs();

@@ -51,7 +51,10 @@ export class PeerRequests {
     return request.id;
   }
 
-  /** Sends the reply, or keeps it for the peer's retry. @param encode builds the reply from the peer's request number */
+  /**
+   * Sends the reply to a peer's request, or keeps it for the peer's retry if the request has timed out.
+   * @param encode builds the reply, given the number that the peer gave its request
+   */
   answer(to: number, id: number, encode: (number: number) => Uint8Array): void {
     for (const [kind, request] of this.peers.get(to) ?? []) {
       if (request.id !== id) continue;

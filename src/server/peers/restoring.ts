@@ -22,7 +22,7 @@ import type { DiskEventReports } from '../disk/disk-event-reports';
 import type { ServerContext } from '../state/context';
 import { Fetching, Sources } from './fetching';
 
-/** Backoff for a peer that has no newer snapshot, in request timeouts. */
+/** How long to wait before asking a peer again that had no newer snapshot, as a multiple of the request timeout. */
 const BACKOFF_TIMEOUTS = 6;
 /**
  * If no peer has an intact copy of a file, the pause between attempts doubles each time, up to this many milliseconds.
@@ -34,7 +34,7 @@ interface Job {
   readonly committed: number | undefined;
   /** Peers whose latest snapshot does not help: it is too old, or it needs a history file that no peer can supply. */
   readonly useless: Set<number>;
-  /** Whether no peer's snapshot has helped, so that all are being asked a second time. */
+  /** Whether all peers are being asked for their snapshots a second time, because none of them had a usable one the first time. */
   isSecondPass: boolean;
   /** The outstanding request for a peer's latest snapshot, if any. */
   requested: { readonly peer: number; readonly atMs: number } | undefined;
@@ -170,14 +170,14 @@ export class Restoring {
     return this.job;
   }
 
-  /** Ends the job, because its snapshot is installed or no longer needed. */
+  /** Ends the download of a peer's snapshot, because that snapshot is installed or no longer needed. */
   private stop(): void {
     this.job = undefined;
     this.fetched.clear();
     this.forgetFiles();
   }
 
-  /** Cancels the job's transfers, but continues to fetch damaged files. */
+  /** Cancels the downloads that belong to a peer's snapshot. Downloads that repair damaged files continue. */
   private forgetFiles(): void {
     this.fetching.stop();
     const requested = [...this.damaged.values()].filter(({ againAtMs }) => againAtMs === undefined);
@@ -208,7 +208,8 @@ export class Restoring {
 
   /** Installs the snapshot, now that it and all its segments are on disk. */
   private complete(job: Job, snapshot: Snapshot, from: number): void {
-    // When only replacing a segment, wait until this server has committed the rounds before the snapshot, which will be soon.
+    // If the snapshot was fetched only to replace a damaged segment, wait until this server has itself committed the
+    // rounds before the snapshot. It is not far behind, so that takes little time.
     if (job.committed === undefined && this.context.view().committed < snapshot.round) return this.backOff(job, from);
     this.stop();
     this.context.restored(snapshot);
@@ -262,7 +263,8 @@ export class Restoring {
       const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
       if (refusals.includes('all') || refusals.includes('some')) {
         job.file = undefined;
-        // A repair cannot use a snapshot that needs the damaged file itself. Ask again later, unless all peers lack that file.
+        // A peer's snapshot cannot repair a damaged file if it lists that very file. Ask this peer again later, unless
+        // all peers have said that they lack the file.
         return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
       }
       // When catching up, skip a peer's snapshot once if it needs a segment that no peer could supply, because another
@@ -277,8 +279,8 @@ export class Restoring {
       if (snapshot.owed.length > 0) this.checkpoints.hasUnerased = true;
       job.snapshot = snapshot;
       job.missing.clear();
-      // Skip the segments that were fetched for the previous snapshot. Hashing them again could take so long that this
-      // snapshot would be outdated too.
+      // Skip the segments that were already fetched for an earlier snapshot during this restore. Verifying their hashes
+      // again could take so long that the current snapshot would be outdated too.
       const lacking = snapshot.segments.filter(({ name }) => !this.fetched.has(name) || this.damaged.has(name));
       for (const { name } of lacking) job.missing.add(name);
       this.fetching.add(lacking);
@@ -318,8 +320,9 @@ export class Restoring {
     if (!isSegment(damage.file) && this.checkpoints.find(name)) this.diskEvents.onLost(name);
     if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    // Peers that have sent damaged copies are in backoff. Pause for at least as long, or there would never be a peer
-    // available to ask for a snapshot.
+    // Peers that have sent damaged copies are not asked for anything until their backoff ends. Wait at least that long
+    // before fetching the file again. Otherwise they would always be in backoff, and none could be asked for a
+    // snapshot.
     damage.pauseMs = isCertain ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
     damage.againAtMs = this.context.nowMs() + damage.pauseMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
@@ -336,8 +339,9 @@ export class Restoring {
   }
 
   /**
-   * Handles a peer that has no better snapshot. A repair needs no further rounds from a peer, so it can use a snapshot
-   * that is already downloaded, even if the sender no longer has it.
+   * Handles a peer that has no more useful snapshot to offer. If the goal is only to repair a damaged file, a snapshot
+   * that is already downloaded is used, even if its sender has since dropped it: a repair does not need the rounds
+   * that follow the snapshot.
    */
   private onNoBetterSnapshot(job: Job, peer: number): void {
     const arrived = !this.active && job.missing.size === 0 ? job.snapshot : undefined;
@@ -354,7 +358,8 @@ export class Restoring {
     job.useless.add(peer);
     if (job.committed !== undefined || !this.sources.areAllIn([...job.useless])) return;
     const lacking = [...this.damaged].flatMap(([name, { refusedBy }]) => (refusedBy === 'all' ? name : []));
-    // One pass can miss a replacement: peer A answers that it has none, then copies B's, and B is wiped before it answers.
+    // Ask all peers a second time, because one pass can miss a snapshot that replaces the damaged file. For example,
+    // peer A answers that it has none, then copies one from peer B, and B loses its disk before it is asked.
     if (!job.isSecondPass && lacking.some((name) => !this.context.files.isLost(name))) {
       job.isSecondPass = true;
       return job.useless.clear();
@@ -364,9 +369,10 @@ export class Restoring {
   }
 
   /**
-   * Handles a file that no peer can supply. A segment is declared lost only if its directory cannot be rebuilt locally.
-   * The order matters because erasures skip lost segments: if servers rebuilt a segment after declaring it lost, each
-   * at a different time, they would write different files.
+   * Handles a damaged file that no peer can supply. For a history segment, this first tries to rebuild the segment's
+   * directory (its table of contents) locally, and declares the segment lost only if that fails. Erasures skip lost
+   * segments. If servers declared a segment lost first and rebuilt it later, each at a different time, their erasures
+   * would write different files.
    */
   private giveUp(name: string): void {
     const { history, files } = this.context;

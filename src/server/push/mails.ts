@@ -23,8 +23,9 @@ export function kindOf(chat: ChatState, person: PersonKey, notification: PushNot
 }
 
 /**
- * The notifications that go into the next mail, given the first one that is due. All unread messages share one mail,
- * whereas a page or a test notification gets its own.
+ * Returns the notifications that go into the next mail, given the first notification that is due. All notifications of
+ * unread messages are combined in one mail. A page (an urgent notification) or a test notification gets a mail of its
+ * own.
  */
 export function mailedWith(chat: ChatState, person: PersonKey, mailMethod: ContactMethod, first: PushNotification) {
   const isUnread = (one: PushNotification) => kindOf(chat, person, one) === 'unread';
@@ -32,8 +33,9 @@ export function mailedWith(chat: ChatState, person: PersonKey, mailMethod: Conta
 }
 
 /**
- * Builds a mail without messages, which the gateway does not send but reports as skipped. This is how obsolete
- * notifications are removed, because only a gateway's report can change the queue of an e-mail address.
+ * Builds a placeholder mail that removes obsolete notifications from an e-mail address's queue. Only a gateway's
+ * report can change that queue, so the gateway is given a mail without messages, which it does not send but reports as
+ * skipped.
  * @param ended the positions of the notifications to remove
  */
 export function emptyMail(

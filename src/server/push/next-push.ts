@@ -30,8 +30,8 @@ import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
 
 /**
- * A person who is still active this long after a message that was not pushed yet is assumed to have seen it, and gets
- * no push.
+ * A push is held back while its recipient is active in a client. If the recipient is still active this long after the
+ * message was posted, they are assumed to have seen it, and the push is dropped.
  */
 const ASSUME_SEEN_MS = 10 * 60_000;
 
@@ -96,13 +96,14 @@ export function endedNotification(
 }
 
 /**
- * Whether a notification no longer applies, because the person cannot read its message any more or has muted the room. A reminder
- * applies until it is removed, and an urgent message until it is acknowledged or its sender is locked out.
+ * Whether a notification no longer applies, because the recipient cannot read its message any more or has muted the
+ * room. A reminder ignores muting, and stops applying when it is removed. A page for an urgent message also stops
+ * applying when the message is acknowledged or its sender is locked out.
  */
 export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
-  // Notify no account that is locked out and no device that is unconfirmed. Their contact methods still exist: a
-  // suspension after a theft keeps them, so that they work again once the owner is confirmed.
+  // Do not notify an account that is locked out, or a device that is unconfirmed. They can still have contact methods:
+  // when an account is suspended after a theft, these are kept, so that they work again once the owner is confirmed.
   if (isLockedOut(chat, person.number) || chat.credentialWithKey(actor.device)?.isUnconfirmed) return true;
   if (isTest(chat, person.key, notification)) return !mayRead(chat, actor, notification.room);
   if (notification.isReminder)
@@ -146,7 +147,8 @@ function whyOver(
       chat.table(MailSettings).of(key).unread && !hasRead(chat, chat.people.get(key) as Person, notification);
     return isDeleted || isGone || !isWanted ? 'quietly' : undefined;
   }
-  // A window still marks messages as read shortly after its user has left, so also require user activity after the message.
+  // A chat window keeps marking messages as read for a short time after its user has walked away. So count the message
+  // as read only if the user was also active after it was posted.
   const isRead = !isReminder && active.at >= time && hasRead(chat, chat.people.get(key) as Person, notification);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + ASSUME_SEEN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';

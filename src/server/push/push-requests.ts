@@ -1,6 +1,7 @@
 /**
- * Serves the gateways that may send push notifications, and records subscribers' activity in the log (ADR 46). There are no
- * timers here: a gateway is sent `pushes-due` when a round may have changed the result of its query.
+ * Tells gateways which push notifications and mails to send, and records in the log when their recipients are active
+ * (ADR 46). This file has no timers: a gateway is sent `pushes-due` when a round may have created work for it, and
+ * then asks again.
  */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
@@ -50,11 +51,11 @@ import { findNotifications, notifyingRanges } from './recipients';
 
 /** The maximum number of pushes in one response. */
 const MAX_PUSHES = 32;
-/** A message's text is truncated to this many UTF-16 units before it goes to the sending gateway. */
+/** A message's text is truncated to this many UTF-16 code units before it is handed to the gateway that sends push notifications. */
 const MESSAGE_UNITS = 1000;
 /** The text of a reminder's notification if its message is in a damaged file on this server. */
 const UNREADABLE_TEXT = 'This message cannot be read right now.';
-/** Rate limit for one client's `active` entries in the log. */
+/** Rate limit on how often one client may record in the log that it became active or idle (`active` entries). */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
 
@@ -101,8 +102,9 @@ export class PushRequests {
   constructor(private readonly context: ServerContext) {}
 
   /**
-   * Proposes that a client became active or idle, but only if the person has push subscriptions and the change can
-   * affect them.
+   * Proposes a log entry which records that a client became active or idle. Pushes are held back while a person is
+   * active, so the entry is proposed only if the person has push subscriptions and the change can affect what they are
+   * sent.
    */
   onActive(client: AssignedClient, on: boolean): void {
     const { chat, logClock, propose } = this.context;
@@ -178,7 +180,11 @@ export class PushRequests {
     return { missed, chosen, mails, messages, againMs: missed.through < chat.position ? 0 : againMs, lookedAt };
   }
 
-  /** Builds the response to a gateway, and counts the items scanned for it. @param shown filters out deleted content */
+  /**
+   * Builds the response to a gateway that asks for notifications to send.
+   * @param shown filters out deleted content
+   * @returns the response, and the number of items scanned for it, which counts against the query budget
+   */
   answer(
     client: AssignedClient,
     request: PushesRequest | MailsRequest,
@@ -292,8 +298,8 @@ export class PushRequests {
   }
 
   /**
-   * Chooses the next mails to send, with pages and tests before mails about unread messages. The gateway asks again
-   * whenever it finishes a mail.
+   * Chooses the next mails for the gateway to send. Pages (urgent notifications) and test mails come before mails
+   * about unread messages. The gateway asks again whenever it finishes a mail.
    */
   private chooseMails(people: Set<PersonKey>, busy: readonly number[]): { mails: readonly Chosen[]; mailMs: number } {
     const { chat, logClock } = this.context;
@@ -359,8 +365,9 @@ export class PushRequests {
     // shows each ID only once, so a repeated page would otherwise not appear.
     const isUrgentPage = escalationIn(chat, person, due.notification) !== undefined;
     const timed = { ...withUrgency(run, isUrgentPage), ...((isReminder || isUrgentPage) && { time }) };
-    // The gateway reports a push as shown by its message's position. A notification caused by an edit has a later
-    // position and would never match that report, so mark it as ended with this push.
+    // The gateway reports a push as shown by giving the position of its message. A notification caused by an edit has
+    // the edit's later position, so that report would never match it. Mark such a notification as ended with this push
+    // instead.
     return {
       ...push,
       ...(isReminder && { isReminder }),
@@ -401,8 +408,9 @@ function reminderStandIn(
 }
 
 /**
- * Marks a pushed message as urgent exactly if it pages this recipient, because a device rings only then. The stored
- * flag is not enough: an alert may page somebody long after it was posted.
+ * Sets the `urgent` flag of a pushed message if the message pages this recipient, and clears it otherwise, because the
+ * flag makes the device ring. The flag stored with the message is not enough: an alert may page somebody long after it
+ * was posted.
  */
 function withUrgency(run: EventRun, isUrgentPage: boolean): EventRun {
   const { urgent = false, ...others } = storedDetails(run);

@@ -27,7 +27,10 @@ import { reasonsOf, storedDetails } from '../../chat/values/notified';
 import type { PushesAnswer } from '../../protocol/wire/pushes';
 import type { Interval, Missed } from '../../store/history/reading';
 
-/** Messages older than this notify nobody. They only come up if no gateway has run since they were posted. */
+/**
+ * Messages older than this cause no notification. A scan finds such old messages only if no gateway has been running
+ * since they were posted.
+ */
 const OLDEST_MS = 24 * 60 * 60_000;
 /** One scan for push notifications stops after examining this many subscribers. */
 const MAX_LOOKED_AT = 4096;
@@ -45,11 +48,14 @@ interface Listener {
 interface Audience {
   readonly everybody: readonly Listener[];
   readonly ofAllMessages: readonly Listener[];
-  /** The subscribers who have not muted the room, by their numbers. */
+  /** The members who have not muted the room, keyed by person number. */
   readonly byNumber: ReadonlyMap<number, Listener>;
 }
 
-/** Whether a device may be notified of a message: it can read its room, and its person has been a member since before it was posted. */
+/**
+ * Whether a device may be notified of a message. The device must be allowed to read the room, and its owner must have
+ * been a member when the message was posted.
+ */
 export function mayBePushed(
   chat: ChatState,
   actor: Actor,
@@ -60,7 +66,10 @@ export function mayBePushed(
   return isIn && position > chat.floorOf(room) && mayRead(chat, actor, room);
 }
 
-/** The history ranges to scan for notifications: rooms that have a subscriber, and events after position `after`. */
+/**
+ * The ranges of the history to scan for messages that cause notifications: the events after position `after`, in rooms
+ * where at least one member has a contact method.
+ */
 export function notifyingRanges(chat: ChatState, after: number) {
   const { rooms, scanned } = chat.roomsActiveAfter(after);
   const ranges = rooms
@@ -115,8 +124,8 @@ function notifiedBy(event: ChatEvent, room: Room, audience: Audience): readonly 
   const listenersIn = (people: readonly number[]) => people.flatMap((one) => audience.byNumber.get(one) ?? []);
   if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
   const people = [...reasonsOf(notified).keys()];
-  // A contact method keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that the room's later messages
-  // would evict at once. Security notices are never evicted.
+  // A contact method keeps only its newest `MAX_NOTIFICATIONS` notifications. So skip a message if the room already has
+  // enough later messages to displace its notification. Security notices are never displaced.
   const isEvicted = room.messages - event.index >= MAX_NOTIFICATIONS && !knownTo;
   const ofAll = !threadOnly && !isEvicted ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...(everyone === 'channel' ? audience.byNumber.values() : listenersIn(people))])];

@@ -16,7 +16,10 @@ export class SenderWatch {
    */
   private aliveMs: number;
 
-  /** @param isServing false while this server lags, because the sender may then have moved to another server unnoticed */
+  /**
+   * @param isServing returns false while this server lags behind the log. Silence does not count then, because the
+   * gateway may have moved to another server without this server knowing
+   */
   constructor(
     private readonly context: ServerContext,
     private readonly isServing: () => boolean,

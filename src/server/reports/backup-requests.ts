@@ -1,4 +1,7 @@
-/** Serves `synod backup`. It sends the same requests as a lagging server, but has no server ID and takes no part in Paxos. */
+/**
+ * Answers the requests of `synod backup`. That tool fetches data in the same way as a lagging server, but has no server
+ * ID and takes no part in Paxos.
+ */
 import type { RequestId } from '../../paxos/effects';
 import type { PaxosReply } from '../../paxos/messages';
 import type { Replica } from '../../paxos/replica';

@@ -13,8 +13,8 @@ import type { ServerContext } from '../state/context';
  */
 const SILENT_TIMEOUTS = 3;
 /**
- * If its connection closed, a server counts as silent after this many heartbeat intervals. Until then, messages that it sent
- * before may still arrive.
+ * A peer whose connection has closed is shown as silent after this many heartbeat intervals. Until then, messages that
+ * it sent earlier may still arrive.
  */
 const CLOSED_HEARTBEATS = 2;
 

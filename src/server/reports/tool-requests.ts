@@ -36,7 +36,10 @@ export class HostCheck {
   private isChecking = false;
   private report: HostReport | undefined;
 
-  /** @param checkHost examines the host of this server, if it has a real one; never rejects */
+  /**
+   * @param checkHost examines the machine that this server runs on, and never rejects. It returns undefined if there is
+   * no real machine, as in the simulator
+   */
   constructor(private readonly checkHost: () => Promise<HostReport> | undefined) {}
 
   poll(begin: boolean): Message {

@@ -21,11 +21,14 @@ import type { Work } from '../../store/journal/file-tasks';
 import type { Find, IndexResult, IndexTask, Progress } from '../../store/search/tasks';
 import type { ServerContext } from '../state/context';
 
-/** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
+/**
+ * The number of events in one indexing task, unless `endOfStep` extends the task. It is small because a search has to
+ * wait for the running task.
+ */
 const STEP_EVENTS = 4096;
 /**
- * A history block with at most this many bytes per message is passed to the index unfiltered, because it can contain
- * few events other than messages.
+ * A history block with at most this many bytes per message consists almost entirely of messages. It is passed to the
+ * search index as it is, without filtering out the events that are not searchable.
  */
 const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
@@ -55,7 +58,10 @@ export class Indexer {
   private isReading = false;
   private addAtMs: number;
   private failedUntilMs = 0;
-  /** When to log the progress of catching up next, and whether it has been logged yet. After a start, it is logged at once. */
+  /**
+   * When the progress of building the index is next logged, and whether any progress has been logged yet. Just after
+   * the server starts, the first report is logged without delay.
+   */
   private report: { readonly atMs: number; readonly isShown: boolean } | undefined = { atMs: 0, isShown: false };
   private lastFailure = '';
   private second = { untilMs: 0, position: Number.POSITIVE_INFINITY, isFlood: false };
@@ -85,7 +91,10 @@ export class Indexer {
       this.erasures = [...this.erasures, { after, round: round + 1, erasure: erasure.stored }].slice(-MAX_ERASURES);
   }
 
-  /** Runs a search once the index has caught up, or after a timeout. @param make builds the task at that moment */
+  /**
+   * Runs a search once the index has caught up with the history, or after a timeout.
+   * @param make builds the search task; it is called only when the search starts
+   */
   find(make: () => Find, then: (result: IndexResult) => void): void {
     const { position } = this.context.history;
     const start = () => this.run(make(), then);
@@ -143,7 +152,8 @@ export class Indexer {
   private release(nowMs: number): void {
     const { progress, waiting } = this;
     const reached = progress && this.isOfThisLog(progress) ? progress.position : -1;
-    // A search waits longer for a nearly current index, because on a busy machine even one task takes seconds.
+    // If the index is nearly up to date, let the search wait longer for it to catch up, because on a busy machine even
+    // the one remaining indexing task can take seconds.
     const isNear = (position: number) =>
       nowMs >= this.failedUntilMs && (!progress || position - reached <= STEP_EVENTS);
     const isDue = ({ position, sinceMs }: Waiting) =>
@@ -191,7 +201,10 @@ export class Indexer {
     return { type: 'add', blocks, after, hasMore, position, epoch: chat.epochs.at(position), erasures };
   }
 
-  /** A segment's blocks; undefined while loading. Caching by file name is safe, because a rewritten segment gets a new name. */
+  /**
+   * Returns the searchable blocks of a history segment; undefined while they are being loaded. They are cached by file
+   * name, which is safe because a rewritten segment gets a new name.
+   */
   private blocksOf(info: SegmentInfo): readonly Block[] | undefined {
     if (this.segment?.name === info.name) return this.segment.blocks;
     if (this.isReading) return undefined;
@@ -206,7 +219,10 @@ export class Indexer {
     return undefined;
   }
 
-  /** Backs off only if the same failure repeats. A first failure may be due to a damaged index, which the rebuild fixes. */
+  /**
+   * Handles a failure of the search index. Indexing pauses only if the same failure repeats, because a first failure
+   * may be due to a damaged index file, and rebuilding the index fixes that.
+   */
   private onFailure(failure: string): void {
     if (failure === this.lastFailure) this.failedUntilMs = this.context.nowMs() + PAUSE_MS;
     else this.context.log('warn', `rebuilding the search index: ${failure}`);
@@ -222,8 +238,9 @@ export class Indexer {
 }
 
 /**
- * The event position at which the next indexing task ends. A block that extends past that position must be sent again with the
- * following task. To limit such repeats, the task grows beyond `STEP_EVENTS` until it fully covers half of its blocks, by size.
+ * Returns the event position at which the next indexing task ends. A history block that extends past that position has
+ * to be sent to the index again with the following task. To limit such repeats, the task grows beyond `STEP_EVENTS`
+ * until at least half of its blocks, measured in bytes, end within it.
  */
 function endOfStep(blocks: readonly Block[], after: number): number {
   const end = after + STEP_EVENTS;

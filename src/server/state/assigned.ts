@@ -1,4 +1,7 @@
-/** The clients that balancers have assigned to this server, indexed by assignment, session and person. */
+/**
+ * The clients that balancers have assigned to this server, indexed by assignment, session and person. An assignment is
+ * the number that a balancer gives to one client's connection to one server.
+ */
 import type { Scope } from '../../chat/rules/feature';
 import type { PersonKey, SessionId } from '../../chat/values/ids';
 import { addTo, removeFrom } from '../../lib/multimap';
@@ -29,7 +32,10 @@ export interface AttachedGateway {
   readonly session: SessionId;
   readonly channels: Map<number, AssignedClient>;
   readonly outbox: ToGateway[];
-  /** The hosted clients that were resumed after the gateway moved, and still need their standard subscriptions. */
+  /**
+   * The gateway's clients that were resumed after it moved to this server, and are not yet subscribed again to their
+   * settings and the chat's branding.
+   */
   toSubscribe: AssignedClient[];
   /** When the gateway's last heartbeat arrived. */
   heardMs: number;
@@ -72,8 +78,8 @@ export interface AssignedClient {
   /** Whether the client has subscribed to changes of its sidebar. */
   watchesSidebar: boolean;
   /**
-   * The scope of each query that the client subscribes to (sync.ts). `lastSyncId` is the ID of the request that listed
-   * them.
+   * For each query that the client subscribes to, the scope (such as a room or a person) that its result depends on;
+   * see sync.ts. `lastSyncId` is the ID of the client's latest subscription request.
    */
   readonly scopes: Map<string, Scope>;
   lastSyncId: number;

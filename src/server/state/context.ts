@@ -80,8 +80,8 @@ export interface ServerContext {
   readonly files: FileWork;
   readonly queries: QueryQueue;
   /**
-   * Rate limits the checks of commands (message-checks.ts). It is separate from `queries`, so that no post waits for a
-   * query.
+   * Queues and rate limits the lookups that commands need before they are proposed (message-checks.ts). It is separate
+   * from `queries`, so that a post never waits for a query.
    */
   readonly checks: QueryQueue;
   readonly clients: AssignedClients;
@@ -136,7 +136,10 @@ export type ServerEffect =
     }
   /** Send one message to all of these clients. Each balancer receives a single copy and fans it out. */
   | { readonly type: 'toClients'; readonly to: readonly Addressee[]; readonly message: ServerMessage }
-  /** Send a frame. One that ends an assignment goes to that assignment's balancer; any other to `balancer`, or to all if unset. */
+  /**
+   * Send a frame to balancers. A frame about one client goes to that client's balancer. Any other frame goes to
+   * `balancer`, or to all balancers if that is unset.
+   */
   | { readonly type: 'toBalancer'; readonly frame: ServerFrame; readonly balancer?: number }
   /** Call `ServerCore.wake` after this time. */
   | { readonly type: 'wake'; readonly afterMs: number }

@@ -25,15 +25,15 @@ import type { AssignedClient, AssignedClients } from './assigned';
 const MESSAGE_COST = 4;
 
 /**
- * An event that notifies somebody is encoded separately for that person. Deliveries are split into parts of this size,
- * so that only the events in the same part have to be encoded again with it.
+ * An event that notifies somebody is encoded separately for that person, together with the other events in the same
+ * message. To limit that extra encoding, a round's events are split into messages of this size.
  */
 const PART_BYTES = 16 * 1024;
 /** The approximate encoded size of a run (consecutive events by one author), excluding its texts and details. */
 const RUN_BYTES = 128;
 /**
- * A round with more runs of events than this is delivered in several messages. One message could be too large, because
- * the round's size limit does not count the display names that `viewOf` adds.
+ * A round with more event runs than this is delivered in several messages. A single message could be too large,
+ * because the size limit of a round does not count the display names that `viewOf` adds for delivery.
  */
 const MAX_UNSPLIT_RUNS = 4096;
 
@@ -49,7 +49,8 @@ export function deliveriesOf(applied: Applied, chat: ChatState, clients: Assigne
   const isSplit = applied.runs.length > MAX_UNSPLIT_RUNS || applied.runs.some(hasNotified);
   return (isSplit ? splitByReason(shared, chat) : shared).map(({ clients, runs }) => ({
     clients,
-    // All recipients saw the author when the event happened, even if the author left later in the round.
+    // Include the author's name without checking visibility. Every recipient could see the author when the event
+    // happened, even if the author left the room later in this round.
     runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat, chat.personNumbered(run.author))),
   }));
 }
@@ -77,7 +78,10 @@ export function sizeOfRun({ texts, details = '' }: EventRun): number {
   return RUN_BYTES + texts.bytes.length + details.length;
 }
 
-/** Groups the clients by the events that they receive. The events are still in their stored form, before `viewOf`. */
+/**
+ * Groups the clients by the events that they receive. The returned events are in their stored form; `viewOf` adapts
+ * them to a reader later.
+ */
 function sharedDeliveries(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const { runs, audiences } = applied;
   const [audience] = audiences;
@@ -100,7 +104,10 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** Events as `reader` sees them: a room has its name at the time, and a direct conversation is named after the other members. */
+/**
+ * Converts stored events to the form in which `reader` receives them. A room gets the name that it had at the time of
+ * the events, and a direct conversation is named after its other members.
+ */
 export function viewOf(
   run: EventRun,
   reader: PersonKey,

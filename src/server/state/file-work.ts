@@ -1,5 +1,7 @@
 /**
- * Drives work on the store's files (store/journal/file-tasks.ts): emits each task as an effect, and resumes the work in `onResult`.
+ * Runs multi-step work on the store's files. Such work is a generator that yields file tasks
+ * (store/journal/file-tasks.ts). Each task is emitted as an effect, and `onResult` resumes the generator with the
+ * task's result.
  *
  * Work that needs a damaged file waits until a peer has sent the file again, and then restarts from the beginning. If no peer has
  * the file, the work gets the error.
@@ -53,7 +55,7 @@ export class FileWork {
    * Runs a read for a client. Only a few reads run concurrently, because each keeps a page or more in memory.
    * @param begin creates the work; called again after a damaged file, when the chat state and history may have been replaced
    * @param then called with the result and the cost of the read, possibly before this method returns
-   * @param refuse is called instead if a file is lost
+   * @param refuse called instead of `then` if the read needs a damaged file that no peer can supply
    * @returns false if too many reads are waiting; this one is then dropped, and the caller has to retry
    */
   read<Result>(
@@ -90,13 +92,16 @@ export class FileWork {
     return true;
   }
 
-  /** Starts background work at once, bypassing the read queue. The result is undefined if a file is lost. */
+  /**
+   * Starts background file work at once, bypassing the queue of client reads. `then` gets undefined if the work needs a
+   * damaged file that no peer can supply.
+   */
   run<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
     const wait = (file: string) => this.hold(file, { restart: () => this.run(begin, then), isBackground: true });
     this.drive(begin(), then, () => then(undefined), wait);
   }
 
-  /** Like `run`, but does not wait for the repair of a damaged file. If the work needs one, its result is undefined. */
+  /** Like `run`, but does not wait for the repair of a damaged file. If the work hits such a file, `then` gets undefined. */
   runOnce<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
     const giveUp = (file: string) => {
       this.onDamaged(file);

@@ -1,9 +1,10 @@
 /**
  * The log's clock. The leader stamps each batch, and all servers adopt the timestamps, so that a new leader continues from them.
  *
- * A batch has two timestamps (`LogTime`). The wall time is the median of the servers' clocks, so one wrong clock has no effect.
- * The monotonic time runs at the same rate, but does not jump when clocks are set. Only the wall time shows how long the whole
- * cluster was down. The leader adds that downtime to the monotonic time after an hour, in case the clocks were wrong at startup.
+ * A batch has two timestamps (`LogTime`). The wall time is the median of the servers' clocks, so one wrong clock has
+ * no effect. The monotonic time runs at the same rate, but does not jump when clocks are set. It also stands still
+ * while the whole cluster is down. The leader works out that downtime from the wall time, and adds it to the monotonic
+ * time only after an hour, in case the clocks were wrong at startup.
  */
 import type { LogTime } from '../../chat/api/commands';
 import { formatDuration } from '../../lib/format';
@@ -24,7 +25,10 @@ const CONFIRM_MS = 3_600_000;
 /** A server's clock that is far from the median. */
 interface WrongClock {
   readonly aheadMs: number;
-  /** Whether a warning was logged. That takes two bad readings, because one delayed message makes a correct clock look wrong. */
+  /**
+   * Whether a warning about this clock was logged. A warning needs two bad readings, because one delayed message can
+   * make a correct clock look wrong.
+   */
   readonly isReported: boolean;
 }
 
@@ -88,8 +92,8 @@ export class LogClock {
 
   /** Call after each applied batch. A follower sets this clock to the batch's timestamps. The leader never sets it back. */
   onApplied({ time, monotonicTime }: LogTime): void {
-    // If an earlier leader's batch is ahead, skip forward. Otherwise the log's monotonic time would stall until this clock caught
-    // up.
+    // If a batch from an earlier leader has a later monotonic time than this leader's clock, move the clock forward.
+    // Otherwise the log's monotonic time would stand still until this clock caught up.
     if (this.leads) this.monotonicTime += Math.max(0, monotonicTime - this.now.monotonicTime);
     if (this.leads) return;
     this.isFromLog = true;
@@ -149,8 +153,10 @@ export class LogClock {
   }
 
   /**
-   * Adds the cluster's downtime to the log's monotonic time after `CONFIRM_MS` as leader. Downtime shows as a clock jump at the
-   * first comparison after a batch. Later jumps are clock corrections: a backward one reduces the downtime, others are ignored.
+   * Adds the time for which the whole cluster was down to the log's monotonic time, once this server has been leader
+   * for `CONFIRM_MS`. The downtime is how far the clocks are ahead of the last applied batch when they are first
+   * compared. Any later jump means that the clocks were corrected: a backward jump reduces the downtime, and a forward
+   * jump is ignored.
    */
   private countDowntime(jumpMs: number): void {
     this.downtimeMs = Math.max(0, this.isFromLog ? jumpMs : this.downtimeMs + Math.min(0, jumpMs));

@@ -29,8 +29,8 @@ interface PendingGroup {
   /** Whether the group has been charged to the rate limit. A retry after a lost proposal is free. */
   paid: boolean;
   /**
-   * Whether these commands have passed the rate limiter. Reset if a full round postpones them: their bytes are logged again, and so
-   * are charged again.
+   * Whether these commands have passed the rate limiter. This is reset if the state machine postpones them because
+   * their round was full: they are then written to the log a second time, so their bytes are charged again.
    */
   admitted: boolean;
   /** Whether the group arrived while its session was being rate limited. */
@@ -50,7 +50,7 @@ interface PendingSession {
   progressAtMs: number;
   /** The number of retries since a group was last committed. */
   retries: number;
-  /** When everything was last proposed again because later commands had overtaken earlier ones. */
+  /** When all of the session's commands were last proposed again because they had reached the log out of order. */
   overtakenAtMs: number;
 }
 
@@ -175,8 +175,9 @@ export class Pending {
   }
 
   /**
-   * Proposes all of a session's pending commands again, because they reached the log out of order. Each group in flight triggers
-   * this call for the same gap, so the retry is skipped if there has already been one since `beforeMs`.
+   * Proposes all of a session's pending commands again, because they reached the log out of order. One missing command
+   * causes this call once for each later group of commands in flight, so nothing is done if they were already proposed
+   * again after `beforeMs`.
    */
   overtaken(session: SessionId, expectedSeq: number, beforeMs: number, nowMs: number): void {
     const waiting = this.sessions.get(session);

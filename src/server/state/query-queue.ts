@@ -1,11 +1,12 @@
 /**
  * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each queue runs
- * one query at a time, and a few more may wait. A person is the budget owner of their sessions and bots: these share a
- * budget of bytes per second, which counts responses, disk reads and computation. Exceeding a budget delays only those
- * who share it.
+ * one query at a time, and a few more may wait. A person's sessions and bots share one budget of bytes per second, and
+ * that person is called their budget owner. Responses, disk reads and computation all count against the budget.
+ * Exceeding a budget delays only those who share it.
  *
- * The server also has a budget per tick, which people use in turn. Without it, a burst from many people would block the
- * thread for seconds. The server would be considered dead, and its clients would repeat the burst on the next server.
+ * The server also has a total budget per tick, which is given to the budget owners in turn. Without it, a burst of
+ * queries from many people would block the thread for seconds. The server would be considered dead, and its clients
+ * would repeat the burst on the next server.
  */
 
 import type { QueryLimits, ServerLimits } from '../../config/server-limits';

@@ -2,8 +2,9 @@
  * Rate limits the proposal of commands with token buckets. Commands over the limit are not dropped: they wait in `pending.ts`.
  * Some people are exempt.
  *
- * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged for long
- * commands, and later for fan-out (chat/rules/work-budget.ts).
+ * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged
+ * for the size of long commands and, once they are applied, for delivering them to their recipients
+ * (chat/rules/work-budget.ts).
  */
 
 import { COMMAND_BYTES } from '../../chat/rules/work-budget';

@@ -1,6 +1,9 @@
 import { InvariantError } from '../../lib/assert';
 
-/** A bug in applying a round. It crashes every server, again after each restart, so the error message explains how to recover. */
+/**
+ * An error caused by a bug while applying a round of the log. Such a bug crashes every server, and does so again after
+ * each restart, so the error message explains how to recover.
+ */
 export class RoundError extends InvariantError {
   constructor(server: number, round: number, cause: unknown) {
     const what = `round ${round} cannot be applied (${cause instanceof Error ? `${cause.name}: ${cause.message}` : cause})`;
