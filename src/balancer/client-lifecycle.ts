@@ -34,7 +34,10 @@ export class ClientLifecycle {
     private readonly out: EffectQueue,
   ) {}
 
-  /** Registers a client and assigns it to a server. @returns undefined if it is refused, or must first read its queued data */
+  /**
+   * Registers a client and assigns it to a server.
+   * @returns undefined if the client is refused, or must first read the data that is already queued for it
+   */
   onHello(peer: PeerKey, hello: Hello, nowMs: number): Client | undefined {
     const known = this.clients.ofPeer(peer);
     const refusal = refuseHello(hello, this.cluster, known ? 0 : this.clients.size, this.limits.clients);
@@ -101,7 +104,10 @@ export class ClientLifecycle {
     for (const client of this.dueRetries(nowMs)) this.tryAgain(client, nowMs);
   }
 
-  /** Probes with a `pong`: the send fails if the peer is gone, and a live client treats it as an ordinary keepalive. */
+  /**
+   * Checks which clients are still connected by sending them a `pong`. The send fails for a client that is gone, and a
+   * live client treats the frame as an ordinary keepalive.
+   */
   private probePeers(): void {
     const due = Math.min(this.probesDue, this.flow.size);
     const count = Math.min(due, PROBES_PER_TICK);

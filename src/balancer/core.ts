@@ -147,7 +147,10 @@ export class Balancer {
     }
   }
 
-  /** Answers a status request. Such peers send no pings, so they are asked to acknowledge, or their unread count would grow forever. */
+  /**
+   * Answers a request for the balancer's status or addresses. A peer that only makes such requests sends no pings, so
+   * it is also asked to acknowledge what it has read. Otherwise its count of unread bytes would grow forever.
+   */
   private answerPoll(account: Account, frame: ToClientFrame): void {
     this.out.answer(account.peer, frame);
     if (this.flow.isCheckDue(account)) this.out.token(account.peer, 'check');
@@ -240,7 +243,8 @@ export class Balancer {
     const elsewhere = Math.max(0, beat.clients - this.clients.occupancy(beat.server));
     this.serverLifecycle.onBeat(peer, beat, nowMs);
     const server = this.servers.ofPeer(peer);
-    // Record how many clients reach this server through other balancers. With only one balancer, any surplus is a stale count.
+    // Record how many clients reach this server through other balancers. If this is the only balancer, a server that
+    // reports more clients than are assigned here merely has an outdated count.
     if (server && this.options.hasSiblings) server.clientsElsewhere = elsewhere;
   }
 

@@ -5,7 +5,8 @@
  * their size. The balancer periodically sends a random token, and by returning it the client acknowledges everything sent before.
  * Acknowledgements are cumulative, so a lost token does no harm.
  *
- * Each connection has one account of these counters. It survives a repeated `hello`, because ZeroMQ's queue does too.
+ * The counters of one connection are called its account. A repeated `hello` does not reset them, because it does not
+ * empty ZeroMQ's queue either.
  */
 
 import { type BalancerLimits, GATEWAY_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from '../config/balancer-limits';

@@ -29,7 +29,10 @@ export class Placement {
     else this.out.toClient(client.peer, this.startup.waitStatus());
   }
 
-  /** Ends the client's assignment and notifies its server. @param hasLeft whether the client left or stalled, and was not just moved */
+  /**
+   * Ends the client's assignment and notifies its server.
+   * @param hasLeft true if the client left or stopped reading; false if the balancer is moving it
+   */
   unassign(client: Client, hasLeft = false): void {
     const server = this.servers.get(client.server);
     const assignment = this.clients.unassign(client);
@@ -82,7 +85,7 @@ export class Placement {
     return this.clients.occupancy(id) + clientsElsewhere;
   }
 
-  /** The serving server with the fewest clients. The leader wins ties, because it does not have to forward their posts. */
+  /** Chooses the available server with the fewest clients. The leader wins ties, because posts sent to it need not be forwarded. */
   private leastOccupied({ account }: Client): ConnectedServer | undefined {
     const serving = this.servers.serving();
     const atHome = serving.filter(({ id }) => account.homeServers.includes(id));

@@ -93,8 +93,9 @@ export class Servers {
   }
 
   /**
-   * Call after a heartbeat proves server `id` alive. Removes and returns any second process that wants this id, to be refused. A
-   * heartbeat within `CLAIM_SETTLES_MS` of that request proves nothing: the server may have sent it just before it died.
+   * Call this when a heartbeat shows that server `id` is alive. If a second process is waiting to register with the
+   * same ID, it is removed and returned, so that the caller can refuse it. A heartbeat within `CLAIM_SETTLES_MS` of
+   * the second process's request is not proof, because the server may have sent it just before it died.
    */
   takeClaimant(id: number, nowMs: number): PeerKey | undefined {
     const claim = this.claims.get(id);

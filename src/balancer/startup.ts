@@ -20,11 +20,15 @@ export class Startup {
     private graceFromMs: number,
   ) {}
 
-  /** Starts to assign clients if enough servers are ready. @returns the condition that was met, only on the call that starts it */
+  /**
+   * Starts assigning clients to servers if enough servers are ready.
+   * @returns whether all servers or only a majority were ready, if this call started the assigning; otherwise undefined
+   */
   maybeOpen(nowMs: number): 'all' | 'majority' | undefined {
     if (this.isOpen) return undefined;
     const established = this.servers.all().filter((server) => server.beat.established);
-    // The servers of a new cluster become ready almost together, and the first of them must not get all clients.
+    // Keep restarting the grace period while the cluster is new. Its servers become ready at almost the same time, and
+    // the first to be ready must not get all the clients.
     if (this.servers.all().length > 0 && established.length === 0) this.graceFromMs = nowMs;
     const settled = nowMs - this.graceFromMs >= this.limits.deadAfterMs;
     const hasMajority = established.some((server) => server.beat.serving) || established.length >= this.majority();

@@ -1,6 +1,9 @@
 /** Splits lists for messages of a bounded size. */
 
-/** Splits items, in order, into batches of at most `maxSize`. A larger item gets a batch of its own. No items give one empty batch. */
+/**
+ * Splits items, in order, into batches of at most `maxSize`. An item larger than that gets a batch of its own. An empty
+ * list gives one empty batch.
+ */
 export function inBatches<Item>(items: readonly Item[], maxSize: number, sizeOf: (item: Item) => number): Item[][] {
   const batches: Item[][] = [[]];
   let size = 0;

@@ -1,4 +1,4 @@
-/** Bounds caches, and what a gateway keeps in memory about people, rooms and addresses. */
+/** The default size limit for caches, and for the maps in which a gateway remembers people, rooms and addresses. */
 const MAX_ENTRIES = 100_000;
 
 /** Sets a map entry, and evicts the least recently set entry if the map is over its limit. */

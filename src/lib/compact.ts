@@ -1,4 +1,4 @@
-/** Compact forms for values of which a server holds hundreds of thousands. */
+/** Memory-saving representations for small values of which a server holds hundreds of thousands. */
 
 /** The base of the variable-length encoding in `packCounts`. Each UTF-16 unit holds one digit; its top bit says that another follows. */
 const BASE = 0x8000;
@@ -58,7 +58,7 @@ export function valueInPairs(pairs: Pairs, key: string): number | undefined {
   return at < 0 ? undefined : (pairs[at + 1] as number);
 }
 
-/** A copy in which the key has this value, or without the key if the value is undefined. */
+/** Returns a copy of `pairs` in which the key has this value. If the value is undefined, the key is removed instead. */
 export function withPair(pairs: Pairs, key: string, value: number | undefined): Pairs {
   const at = pairs.indexOf(key);
   const pair = value === undefined ? [] : [key, value];

@@ -4,7 +4,10 @@
  */
 export const EXIT = {
   ok: 0,
-  /** Any other failure. `chat`: a message was refused, or the nick is taken. `status --check`: a server is missing. */
+  /**
+   * Any other failure. For example, `synod chat` uses it if a message was refused or the nick is taken, and `synod
+   * status --check` if a server is missing.
+   */
   failure: 1,
   /** The command line was wrong. */
   usage: 2,

@@ -1,6 +1,6 @@
 /** Formats values for people to read or paste. */
 
-/** A duration in the largest unit of which there are at least two: `90 s`, `3 min`, `47 h`, `60 days`. */
+/** Formats a duration in the largest unit that gives a number of at least 2: `90 s`, `3 min`, `47 h`, `60 days`. */
 export function formatDuration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 120) return `${seconds} s`;
@@ -38,7 +38,10 @@ export function counted(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
-/** A balancer's name in messages: `balancer 2`, or `the balancer` if it is the only one. @param balancers how many there are */
+/**
+ * A balancer's name in messages: `balancer 2`, or `the balancer` if it is the only one.
+ * @param balancers the number of balancers in the cluster
+ */
 export function balancerName(id: number, balancers: number): string {
   return balancers === 1 ? 'the balancer' : `balancer ${id}`;
 }

@@ -92,7 +92,10 @@ function statOf(pid: number): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** The command that runs this program, for use in hints. It is `npx synod` only where npx would not fetch an unrelated package. */
+/**
+ * The command that users should type to run this program, for use in hints. It is `npx synod` only if that would run
+ * this installation, and not download an unrelated package of that name.
+ */
 export function ownName(): string {
   const program = process.argv[1] ?? '';
   if (process.env.npm_command) return 'npx synod';

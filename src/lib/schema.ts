@@ -37,7 +37,10 @@ export interface Schema<Value> {
   read(row: readonly unknown[], at: number, name: string): Value;
   /** Reads a value whose JSON form differs from its array form. `value` is undefined for an absent field. @throws SchemaError */
   readJson?(value: unknown, name: string): Value;
-  /** A cheaper row to hash for the state digest in place of the value, if encoding the whole value in each round would be too slow. */
+  /**
+   * Returns a short row that stands for the value in the digest of the chat state. Define it if encoding the whole
+   * value after each round would be too slow.
+   */
   digested?(value: Value): readonly unknown[];
 }
 
@@ -108,7 +111,11 @@ export function fromJson<Described extends Fields>(fields: Described, object: ob
   return Object.fromEntries(values.filter(([, value]) => value !== undefined)) as ValuesOf<Described>;
 }
 
-/** Like `fromJson`, but refuses other keys at any depth, except those of `more`, whose values are kept unchecked. @throws SchemaError */
+/**
+ * Like `fromJson`, but refuses unknown keys, also in nested objects. The keys of `more` are allowed too, and their
+ * values are passed through unchecked.
+ * @throws SchemaError
+ */
 export function fromExactJson(fields: Fields, given: unknown, more: object = {}): Readonly<Record<string, unknown>> {
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     throw new SchemaError('the request needs a JSON object, not an array or a single value');
@@ -268,7 +275,10 @@ function valuesOfList(all: unknown, width: number, max: number, name: string): r
   throw new SchemaError(`${name}: not a list of at most ${max}`);
 }
 
-/** Like `listOf(record(fields))` for texts and counts, but keeps the serialized form in memory, without an object for each item. */
+/**
+ * Like `listOf(record(fields))`, for fields that are strings or numbers. It keeps the list in memory as one flat array,
+ * which saves an object for each item.
+ */
 export function flatListOf<Described extends Readonly<Record<string, Schema<string> | Schema<number>>>>(
   fields: Described,
   max = MAX_ITEMS,

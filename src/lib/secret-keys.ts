@@ -22,7 +22,10 @@ export function newKey(): string {
   return `${d}.${x}`;
 }
 
-/** Creates a signer. Reads the public key from `key`: deriving it is ten times slower, which matters in mass reconnects. */
+/**
+ * Creates a signer from a secret key in the format of `keyOfSeed`. The public key is read from that string, because
+ * deriving it is ten times slower, which matters when many clients reconnect at once.
+ */
 export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

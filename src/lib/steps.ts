@@ -22,7 +22,11 @@ export function countScan(items: number): void {
   counter.lookups -= LOOKUPS_PER_ITEM * items;
 }
 
-/** Runs synchronous work. @returns its result and its steps, without those that a nested `measureSteps` has reported */
+/**
+ * Runs synchronous work and counts its steps. Steps that a nested call of `measureSteps` has counted are not counted
+ * again.
+ * @returns the work's result, and its number of steps
+ */
 export function measureSteps<Result>(work: () => Result): readonly [result: Result, steps: number] {
   const outer = counter;
   counter = { steps: 0, lookups: -FREE_LOOKUPS };

@@ -19,7 +19,10 @@ export interface Expected {
 const FLAGS_AT = 32;
 const USER_PRESENT_AND_VERIFIED = 0b101;
 
-/** Malformed input gives false. The signature counter is ignored, because synchronized passkeys have none. */
+/**
+ * Verifies a passkey's signature (a WebAuthn assertion), and returns false for malformed input. The signature counter
+ * is ignored, because synchronized passkeys have none.
+ */
 export function isAssertion({ clientData, authenticatorData, signature }: Assertion, expected: Expected): boolean {
   try {
     const { type, challenge, origin, crossOrigin } = JSON.parse(Buffer.from(clientData).toString());
@@ -33,7 +36,8 @@ export function isAssertion({ clientData, authenticatorData, signature }: Assert
       expected.urls.some((url) => siteOf(url) === siteOf(origin)) &&
       sha256(new URL(origin).hostname).equals(authenticatorData.subarray(0, FLAGS_AT)) &&
       ((authenticatorData[FLAGS_AT] ?? 0) & USER_PRESENT_AND_VERIFIED) === USER_PRESENT_AND_VERIFIED &&
-      // Members choose the public key, and other curves or exponents could make the check slow.
+      // Allow only the usual key types. Members supply their own public keys, and another curve or RSA exponent could
+      // make verification slow.
       (isEdDsa || namedCurve === 'prime256v1' || Number(publicExponent) === 65_537) &&
       verify(isEdDsa ? null : 'sha256', Buffer.concat([authenticatorData, sha256(clientData)]), key, signature)
     );

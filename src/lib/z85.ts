@@ -26,7 +26,7 @@ export function z85Decoded(key: string): Uint8Array {
   return new Uint8Array(view.buffer);
 }
 
-/** Whether a text is 32 bytes in Z85. No other text survives the round trip. */
+/** Whether a text is a valid 32-byte key in Z85. It is tested by decoding and encoding again, which changes any other text. */
 export function isZ85Key(text: string): boolean {
   return z85(z85Decoded(text)) === text;
 }

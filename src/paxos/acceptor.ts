@@ -64,7 +64,10 @@ export class Acceptor {
     this.context.outbox.afterDurable({ type: 'loopback', message });
   }
 
-  /** Whether a round is too far beyond `committed` to accept. The next `windowRounds` rounds are always allowed. */
+  /**
+   * Whether a round is so far beyond the committed rounds that this server refuses to accept a value for it. The first
+   * `windowRounds` uncommitted rounds are always allowed.
+   */
   private isTooFarAhead(round: Round): boolean {
     const { memory, limits } = this.context;
     const isFull = memory.log.openBytes >= limits.aheadBytes;

@@ -13,8 +13,9 @@ import { ROUNDS_AHEAD } from './options';
 import { Quorum } from './quorum';
 
 /**
- * Asks whether a majority would vote for this server if it raised its ballot. Asking raises no ballot, so a server that
- * was paused or isolated finds out that there is a leader without deposing it. (Ongaro, Consensus: Bridging Theory and
+ * The pre-vote phase asks whether a majority would vote for this server if it raised its ballot. Asking raises no
+ * ballot, so a server that was paused or isolated learns that there is a leader without deposing it. (Ongaro,
+ * Consensus: Bridging Theory and
  * Practice, 2014, 9.6.)
  */
 export class PreVotes {
@@ -191,7 +192,7 @@ export class CandidateTime {
     this.sinceMs = undefined;
   }
 
-  /** Whether no election is in progress, or the current one has exceeded its time limit. */
+  /** Whether no election is in progress, or the current election has exceeded its time limit. */
   isOver(nowMs: number, electionTimeoutMs: number): boolean {
     return this.sinceMs === undefined || nowMs - this.sinceMs >= this.timeouts * electionTimeoutMs;
   }

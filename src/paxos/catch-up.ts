@@ -74,7 +74,10 @@ export class CatchUp {
     outbox.reply(from, requestId, message);
   }
 
-  /** Handles a reply whose values the learner has already received. @param hasAdvanced whether they advanced the commit position */
+  /**
+   * Handles a peer's reply with committed values, after the learner has processed them.
+   * @param hasAdvanced whether these values advanced this server's commit position
+   */
   onAnswer(from: ServerId, answer: Values, hasAdvanced: boolean): void {
     if (this.requested?.peer !== from || this.requested.from !== answer.from) return this.context.ignore('late answer');
     this.requested = undefined;
@@ -97,8 +100,9 @@ export class CatchUp {
   }
 
   /**
-   * Requests a snapshot (`behind` effect) because a peer has truncated rounds that this server lacks. Does nothing if that was
-   * just reported, or if this server is still joining the cluster for the first time (`new`).
+   * Requests a snapshot (with a `behind` effect), because a peer has truncated rounds that this server lacks. Does
+   * nothing if the same request was made a moment ago, or if this server is still joining the cluster for the first
+   * time (`new`).
    */
   private onCutOff(peer: ServerId, first: Round): void {
     const { memory, nowMs, limits, outbox } = this.context;

@@ -104,8 +104,8 @@ export class Outbox {
   private effects: Effect[] = [];
   private waiting: Effect[] = [];
   /**
-   * The ID of the peer's process whose request is being handled. Replies repeat it, so that a restarted peer can ignore
-   * them.
+   * The process ID in the request that is being handled. The reply echoes it, so that a peer which has restarted
+   * meanwhile can tell that the reply was meant for its previous process.
    */
   requester: string | undefined;
 
@@ -132,7 +132,10 @@ export class Outbox {
     this.waiting.push(this.withRequester(effect));
   }
 
-  /** Ends the current call to the replica. @returns its effects, including a `persist` if a write is due or awaited */
+  /**
+   * Ends the current call to the replica, and returns the effects that it produced. They include a `persist` effect if
+   * state must be written, or if any effect has to wait for earlier writes.
+   */
   take(memory: Memory): Effect[] {
     const effects = this.effects;
     this.effects = [];
@@ -165,7 +168,10 @@ export interface Peer {
   busy: boolean;
   /** When the last message from the peer arrived, on the caller's clock. */
   lastHeardMs: number;
-  /** The send time of the latest message that the peer answered. A leader steps down without recent answers from a majority. */
+  /**
+   * When this server sent the latest message that the peer has answered. A leader steps down if a majority has not
+   * answered any recent message.
+   */
   answeredMs: number;
   /** False if the transport reported that the connection to the peer closed. */
   connected: boolean;

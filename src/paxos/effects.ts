@@ -79,8 +79,8 @@ export type RoleReason =
 
 export type Effect =
   /**
-   * Write `write` and sync it. Carry out `then` only once it is durable: promises and votes that leave earlier break
-   * the agreement. Several writes may become one, as long as they become durable in their order.
+   * Write `write` to disk and sync it. Carry out the effects in `then` only once it is durable: sending a promise or
+   * vote earlier could break consensus. Several writes may be combined, as long as they become durable in order.
    */
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
   /** Send the message to every peer, not to this server. It may get lost. */
@@ -94,8 +94,9 @@ export type Effect =
   /** Call `tick` after this delay, ahead of the regular interval if necessary, because commands are waiting to be proposed. */
   | { readonly type: 'wake'; readonly afterMs: number }
   /**
-   * The round is committed: apply its value. Needs no write of yours, because a majority has the value on disk. Each
-   * round comes once and in order. After a restart they come again, from the first stored one.
+   * The round is committed: apply its value. The caller need not write anything first, because a majority has the
+   * value on disk. Each round is reported once and in order. After a restart, all rounds that are still in the log are
+   * reported again.
    */
   | { readonly type: 'commit'; readonly round: Round; readonly ballot: Ballot; readonly value: Uint8Array }
   /**

@@ -9,8 +9,9 @@
  * A leader or candidate that promises a higher ballot, or is overloaded, becomes a follower. So does a leader that commits nothing
  * while other servers could (ADR 62).
  *
- * Invariant: a server raises its ballot only after a majority said that it has no leader either. Only one rule here matters for
- * safety: a leader or candidate that has promised a higher ballot steps down. The rest affects how soon there is a leader.
+ * Invariant: a server raises its ballot only after a majority of the servers have said that they have no leader
+ * either. Only one rule here matters for safety: a leader or candidate that has promised a higher ballot steps down.
+ * The other rules only affect how soon a leader is elected.
  */
 import { type Ballot, compareBallots, floorOf, NO_BALLOT, type ServerId, sameBallot } from './ballot';
 import { CandidateTime, PhaseOne, PreVotes } from './candidacy';
@@ -182,7 +183,8 @@ export class Election {
     const { memory, options } = this.context;
     if (!followed && !this.isStuck) return undefined;
     const voted = followed ? ballot : memory.promised;
-    // A server that may not vote is alive, but must not count towards the leader's majority.
+    // A server that may not vote replies with a placeholder ballot. That shows that it is alive, without counting
+    // towards the leader's majority.
     const counted = memory.standing === 'voter' ? voted : floorOf(memory.generation);
     const clients = options.clients?.() ?? 0;
     return { type: 'Alive', ballot: counted, committed: memory.committed, beat, clients, busy: this.context.isBusy };
@@ -254,9 +256,9 @@ export class Election {
   }
 
   /**
-   * Follows a leader that a peer named when refusing a pre-vote, although no heartbeat of that leader arrives here. This server
-   * can then forward commands and catch up. It reports no majority until the leader's messages arrive, so that its clients move
-   * to servers that respond sooner.
+   * Starts following a leader that a peer named when it refused a pre-vote, although that leader's heartbeats do not
+   * reach this server. This server can then forward commands and catch up. Until the leader's messages arrive, it
+   * reports that it has no majority, so that its clients move to better connected servers.
    */
   private followUnheard(from: ServerId, leader: Ballot): void {
     this.becomeFollower('other servers follow it', leader, leader.server === from ? 1 : RETRY_SHARE);

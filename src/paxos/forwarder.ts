@@ -24,15 +24,15 @@ export class Forwarder {
   /** When the leader last answered, or this batch was first sent, whichever is later. */
   private answeredMs = 0;
   /**
-   * Whether a previous leader stopped answering forwarded commands, and no leader has answered since. It survives a
-   * change of leader, which alone does not prove that commands get through.
+   * Whether a leader stopped answering forwarded commands, and no leader has answered any since. A change of leader
+   * does not reset this, because it does not prove that commands get through again.
    */
   private wasCutOff = false;
 
   constructor(private readonly context: ReplicaContext) {
     this.backlog = new Backlog(context.limits.backlogBytes);
-    // Start each generation's serial numbers in a range of their own. A membership change creates a new forwarder,
-    // which must not mistake a late reply to the previous one for a reply to itself.
+    // Use a separate range of batch serial numbers after each membership change. The change creates a new forwarder,
+    // which must not mistake a late reply to its predecessor's batch for a reply to its own.
     this.serial = floorOf(context.memory.generation).counter;
   }
 

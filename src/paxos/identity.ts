@@ -17,9 +17,10 @@
  * voter repeats the check on every new connection, because its whole machine may have been rolled back to a backup while it ran.
  * ADR 15 says which old copies this detects, and why the others do no harm.
  *
- * A new incarnation needs a higher number than every incarnation that ever voted. Before an incarnation votes, f+1 voters have
- * recorded its number, so any f+1 voters together know the highest one, and so do all peers together. A number that fewer servers
- * know may be reused: it never voted, and a process ignores the replies to an earlier one (`requester` in messages.ts).
+ * A new incarnation needs a higher number than every incarnation that ever voted. Before an incarnation votes, f+1
+ * voters have recorded its number. So any f+1 voters together know the highest such number, and so do all peers
+ * together. A number that fewer servers have recorded may safely be reused: that incarnation never voted, and a
+ * process ignores the replies meant for an earlier process (`requester` in messages.ts).
  */
 import { type Ballot, compareBallots, type ServerId } from './ballot';
 import type { ReplicaContext } from './context';
@@ -104,8 +105,9 @@ export class Identity {
   }
 
   /**
-   * Discards the replies of servers that have lost their state. If this server is one of them, starts a new incarnation: its disk
-   * is an older copy, or its data folder was moved away and came back after another had taken its place.
+   * Called when a server's incarnation number has increased, meaning that it lost its state. Discards that server's
+   * earlier replies. If it is this server, a new incarnation is started: its disk is an older copy, or its data folder
+   * was put back after a different folder had been used in its place.
    */
   onIncarnations(): void {
     if (this.isSuperseded && !this.becoming) return this.beginAnew();
@@ -132,8 +134,9 @@ export class Identity {
   }
 
   /**
-   * Whether a peer has recorded a promise or vote of this incarnation that is missing from the disk. This applies even before
-   * this server is a voter: the disk may be a copy from that stage, and the server may have voted after the copy was made.
+   * Whether a peer has recorded a promise or vote by this server, in its current incarnation, that is missing from its
+   * disk. Check this even if the disk says that the server is not a voter yet: the disk may be an old copy, and the
+   * server may have voted after the copy was made.
    */
   private hasForgotten({ known, voteSummary }: RecoverReply): boolean {
     const { memory } = this.context;
@@ -173,8 +176,8 @@ export class Identity {
   }
 
   /**
-   * Whether to stop waiting for the remaining peers: the timeout has passed, and this server and the peers that replied without
-   * having lost their disks form a majority.
+   * Whether to stop waiting for the peers that have not replied. That requires the timeout to have passed, and a
+   * majority made up of this server and of peers that replied and have not lost their disks.
    */
   private hasWaited(answers: readonly PeerReport[]): boolean {
     const { membership, nowMs, limits } = this.context;

@@ -46,7 +46,8 @@ export class Learner {
 
   /** Counts one server's votes. The caller must first merge `vector`, which shows which servers have lost state. */
   onAccepted(from: ServerId, { ballot, rounds, vector, votes }: Accepted): void {
-    // A server that started with an empty disk does not yet know which peers lost state, so it cannot tell which votes are stale.
+    // Ignore votes while this server has no incarnation number, as after starting with an empty disk. It does not yet
+    // know which peers have lost their state, so it cannot tell which votes are stale.
     if (this.context.memory.incarnation === 0) return this.context.ignore('not a voter');
     const position = this.context.membership.position(from);
     const incarnation = vector[position] ?? 0;
@@ -95,7 +96,8 @@ export class Learner {
   }
 
   /**
-   * The first round not known to be chosen. Exceeds `committed` by one if a majority voted for a value that this server lacks.
+   * The first round that is not known to be chosen. This is usually `committed`, but one higher if a majority has voted
+   * for the next round and this server lacks its value.
    */
   get chosen(): Round {
     const { committed } = this.context.memory;

@@ -36,7 +36,10 @@ export class Memory {
    * committed rounds.
    */
   private storedCommitted = 0;
-  /** The stored values that are not in the log yet, because an earlier committed round is missing. */
+  /**
+   * Values read from disk that cannot be added to the in-memory log yet, because disk damage has destroyed an earlier
+   * committed round.
+   */
   private readonly behindGap = new Map<Round, AcceptedValue>();
 
   private unsavedValues: AcceptedValue[] = [];
@@ -186,8 +189,9 @@ export class Memory {
   }
 
   /**
-   * Merges a peer's crash vector, keeping the higher incarnation of each server. Does nothing while this server has no
-   * incarnation of its own: if it lost its state again, no peer could detect that the merged entries are gone.
+   * Merges a peer's crash vector (the highest known incarnation of each server) into this server's, keeping the higher
+   * entries. Does nothing while this server has no incarnation number of its own: if it then lost its state, no peer
+   * could detect that it had forgotten the merged entries.
    * @returns whether any entry was raised
    */
   merge(vector: CrashVector): boolean {
@@ -198,7 +202,10 @@ export class Memory {
     return raised;
   }
 
-  /** Records the incarnation number of the member at index `position`, if it is higher than before. @returns whether it was */
+  /**
+   * Records the incarnation number of the member at index `position`, unless a higher or equal one is known.
+   * @returns whether the recorded number increased
+   */
   noteIncarnation(position: number, incarnation: number): boolean {
     if (position >= this.incarnations.length || incarnation <= (this.incarnations[position] ?? 0)) return false;
     this.incarnations = this.incarnations.with(position, incarnation);
@@ -292,7 +299,10 @@ export class Memory {
     }
   }
 
-  /** Moves the stored value of the next round into the log, and once no committed round is missing, all later ones. */
+  /**
+   * Moves values from `behindGap` into the log while lost rounds are being fetched: the value of the next round, if it
+   * is there, and all remaining values once no committed round is missing.
+   */
   private advanceBehindGap(): void {
     if (this.behindGap.size === 0) return;
     const { committed } = this.log;

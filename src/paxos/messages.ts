@@ -85,7 +85,10 @@ export const Heartbeat = typed('Heartbeat', {
 });
 export type Heartbeat = Of<typeof Heartbeat>;
 
-/** A follower's reply to a heartbeat. After a membership change, a server without a leader also broadcasts it unprompted. */
+/**
+ * A follower's reply to a heartbeat. After a membership change, a server that has no leader also broadcasts this
+ * message on its own, to tell lagging servers about the change.
+ */
 export const Alive = typed('Alive', {
   /** The ballot of the sender's leader. A non-voter sends a placeholder (`floorOf`), so that it is not counted in a majority. */
   ballot: Ballot,
@@ -102,13 +105,17 @@ export type BroadcastMessage = Accept | Accepted | Heartbeat | Alive;
 // ---- requests -------------------------------------------------------------------------------------------------------
 
 /**
- * A request carries the ID of the process that sends it, and the reply repeats that ID. A reply may arrive after the
- * requester has restarted, and a new process that trusted it could start voting although it has lost its disk. The
- * schemas leave the field out, because Synod's servers match each reply to its request by the number in the envelope
- * (server/process.ts).
+ * A request carries the ID of the process that sends it, and the reply echoes that ID. Without it, a restarted process
+ * could trust a reply meant for its predecessor, and start voting although it has lost its disk.
+ *
+ * The wire schemas leave the field out, because Synod's servers already match each reply to its request by the request
+ * number in the envelope (server/process.ts).
  */
 interface OfProcess {
-  /** The requester's `processId`. A reply without one is accepted: the transport is then trusted to have matched it. */
+  /**
+   * The `processId` of the replica that sent the request. A reply without this field is accepted, on the assumption
+   * that the transport has matched it to its request.
+   */
   readonly requester?: string;
 }
 
@@ -212,9 +219,9 @@ export const VoterStanding = oneOf(['new', 'starting', 'outdated', 'recovering',
 export type VoterStanding = Of<typeof VoterStanding>;
 
 /**
- * Whether a server in this state may start although disk damage has destroyed some of its committed rounds. Only a
- * voter may, because it pauses until it has fetched them. In any other standing, recovering peers may rely on the
- * server's report of its accepted values (recovery.ts).
+ * Whether a server with this voting status may start although disk damage has destroyed some of its committed rounds.
+ * Only a `voter` may, because it stops voting until it has fetched those rounds. With any other status the gaps would
+ * be unsafe, because recovering peers may rely on the server's report of its accepted values (recovery.ts).
  */
 export function mayHaveGaps({ standing }: { readonly standing: VoterStanding }): boolean {
   return standing === 'voter' || standing === 'starting';

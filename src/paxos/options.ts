@@ -101,7 +101,10 @@ export const ROUNDS_AHEAD: Round = 65_536;
 /** Changes that need not be durable at once are written after this time at the latest. */
 export const HINT_WRITE_MS = 1_000;
 
-/** Shortens the wait after a failed election: the retry comes after a random 1 to 2 × RETRY_SHARE × `electionTimeoutMs`. */
+/**
+ * After a failed election, the next attempt waits only this fraction of the usual time: a random 1 to 2 × `RETRY_SHARE`
+ * × `electionTimeoutMs`.
+ */
 export const RETRY_SHARE = 0.25;
 
 /** A server is stalled after it has waited for this many election timeouts without committing a round. */

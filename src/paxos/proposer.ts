@@ -3,8 +3,9 @@
  *
  *   propose ─▶ backlog of each server ─▶ batch ─▶ Accept ─▶ (Accepted, learner.ts)
  *
- * Invariant: the leader proposes one value for a round in its ballot. Before anything new it proposes again what
- * phase 1 found, with Nops in the gaps. At most `windowRounds` are proposed and not committed.
+ * Invariant: in its ballot, the leader proposes only one value per round. Before any new command, it proposes again
+ * the values that phase 1 found, and no-ops for the rounds between them. At most `windowRounds` rounds are proposed
+ * but not committed.
  */
 import { invariant } from '../lib/assert';
 import type { Acceptor } from './acceptor';

@@ -44,7 +44,10 @@ export class Recovery {
   private readonly accepted = new Map<Round, AcceptedValue>();
   /** The peers that have replied since the last check in `haltIfUnrecoverable`. */
   private readonly heard = new Set<ServerId>();
-  /** The peers that had lost their state at the last check, as JSON. '' unless there were too many for recovery to succeed. */
+  /**
+   * The result of the last check in `haltIfUnrecoverable`: the peers that had lost their state, as JSON. It is '' if
+   * enough servers had kept their state for recovery to succeed.
+   */
   private lostAtLastCheck = '';
   private halted = false;
 
@@ -106,7 +109,10 @@ export class Recovery {
     return voters.length >= membership.majority || (memory.standing === 'outdated' && whole.length === all);
   }
 
-  /** Adopts the highest promise and values that the peers reported. The same disk write must mark this server as a voter. */
+  /**
+   * Adopts the highest promise and the accepted values that the peers reported. The caller must mark this server as a
+   * voter in the same disk write.
+   */
   takeOver(): void {
     const { memory } = this.context;
     if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);
@@ -118,9 +124,10 @@ export class Recovery {
   }
 
   /**
-   * Halts if this server can never vote again: f+1 servers lost state, this one among them, and at least one lost all of it. The
-   * replies are from different moments, and a peer that was recovering may be a voter by now, so two consecutive sets of replies
-   * from all peers must show the same result.
+   * Halts this server if it can never vote again. That is the case if a majority of the servers, including this one,
+   * have lost state, and at least one of them has lost all of it. The peers reply at different moments, and one that
+   * was recovering may be a voter by now. So the server halts only if two consecutive sets of replies from all peers
+   * show the same result.
    */
   haltIfUnrecoverable(): void {
     const { membership, memory } = this.context;
@@ -171,7 +178,10 @@ export class RecoveryRequests {
     for (const peer of this.context.membership.peers) this.sendRequest(peer);
   }
 
-  /** Asks a peer about the rounds not committed here. The request waits until this server's incarnation number is on disk. */
+  /**
+   * Asks a peer for its accepted values in the rounds that this server has not committed. The request is sent only once
+   * this server's incarnation number is on disk.
+   */
   sendRequest(to: ServerId): void {
     const { memory, outbox, nowMs } = this.context;
     const requested = this.requested.get(to);
@@ -194,7 +204,10 @@ export class RecoveryRequests {
     this.sendRequest(peer);
   }
 
-  /** Advances to the peer's page that starts at `next`. @param isNow false to leave the request to the next retry */
+  /**
+   * Moves on to the next page of a peer's accepted values, which starts at round `next`.
+   * @param isNow true to request the page at once; false to leave the request to the next retry
+   */
   turnPage(peer: ServerId, next: Round, isNow: boolean): void {
     this.requested.set(peer, { from: next, sentMs: this.context.nowMs, isOpen: false });
     if (isNow) this.sendRequest(peer);
@@ -248,8 +261,9 @@ export function replyTo(context: ReplicaContext, from: ServerId, { incarnation, 
 }
 
 /**
- * The requested page of accepted values. If `start` is below the truncation point, the page is empty and only says where the log
- * starts: the requester has to catch up first, and may need the rest much later.
+ * Returns the page of accepted values that a recovering peer requested. If the log is truncated beyond `start`, the
+ * page is empty and only says where the log begins. The peer has to catch up first, and may not need the values until
+ * much later.
  */
 function pageFrom({ memory, limits }: ReplicaContext, start: Round): Page {
   const { first } = memory.log;

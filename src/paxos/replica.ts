@@ -60,7 +60,7 @@ export class Replica {
   private lastWriteMs = 0;
 
   /**
-   * @param stored everything that `persist` effects of this server wrote; undefined: nothing
+   * @param stored everything that this server's `persist` effects have written; undefined if nothing was written
    * @throws PaxosError `bad-options`, `bad-state`
    */
   constructor(options: ReplicaOptions, stored: StoredState | undefined) {
@@ -169,7 +169,8 @@ export class Replica {
 
   /**
    * Commits a value as the next round, without a vote. Use it only to seed a new log: every server must have committed the same
-   * value before it receives any message. Does nothing if the disk has lost the next round, whose value is chosen already.
+   * value before it receives any message. Does nothing if that round was committed before and then lost to disk
+   * damage, because its value is already chosen.
    */
   beginWith(value: Uint8Array, nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
@@ -308,7 +309,8 @@ export class Replica {
     if (memory.standing === 'new' && (senderGeneration(message) ?? 0) > 0)
       memory.become('recovering', memory.incarnation);
     if ('committed' in message) this.notePeerCommitted(from, message.committed);
-    // `beat` 0 means that the sender has no leader after a membership change. It may need this server's vote, so catch up now.
+    // An `Alive` with `beat` 0 means that the sender has had no leader since a membership change. Electing one may need
+    // this server's vote, so catch up now.
     if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
     if (requestId === undefined) return;
     outbox.reply(from, requestId, { type: 'Values', from: committed, values: [], committed, first: log.first });
@@ -362,8 +364,9 @@ export class Replica {
       case 'Forward':
         return this.onForward(from, message, requestId);
       case 'Recover':
-        // The sender is starting, so show it as not voting. Without a leader there are no heartbeat replies to update
-        // that status, so it is shown as a voter again only once it stands for election.
+        // The sender is starting up, so show it as not voting in status displays. While there is no leader, no
+        // heartbeat replies update that status, so the sender is shown as a voter again only once it stands for
+        // election.
         if (this.election.followed.server === 0) this.notePeerServing(from, 0, false);
         this.identity.onRecover(from, message, requestId);
         return this.onVectorChanged();

@@ -8,7 +8,10 @@ export class Stall {
 
   constructor(private readonly context: ReplicaContext) {}
 
-  /** Call this on each tick. @param isWaiting whether this server expects to commit a round soon */
+  /**
+   * Call this on each tick.
+   * @param isWaiting whether this server expects to commit a round soon
+   */
   update(isWaiting: boolean): void {
     const { memory, nowMs } = this.context;
     if (!isWaiting) this.waiting = undefined;

@@ -38,8 +38,9 @@ export interface ReplicaView {
   /** The lowest round in the log. Lower rounds were truncated after a snapshot. */
   readonly first: Round;
   /**
-   * Whether commands proposed on this server are expected to commit. On the leader: a majority replied within an election
-   * timeout. On other servers: a leader's message arrived within one, and the leader replies to forwarded commands.
+   * Whether commands proposed on this server are expected to commit. On the leader, this means that a majority has
+   * replied within the last election timeout. On other servers, it means that a message from the leader has arrived
+   * within that time, and that the leader replies to forwarded commands.
    */
   readonly majority: boolean;
   /** How many rounds are known to be chosen, but not committed here. */

@@ -10,7 +10,10 @@ import { type ConnectionState, type OnConnectionChange, TransportError } from '.
 const REBIND_MS = 5;
 /** The maximum number of bind retries. After that, another process must have taken the port. */
 const MAX_REBINDS = 1000;
-/** ZeroMQ reports a failed bind to the socket's monitor, which sometimes overwrites the real error code with this one. */
+/**
+ * The error code that a failed bind sometimes has in place of its real one. ZeroMQ reports the failure to the socket's
+ * monitor, and doing so can overwrite the code.
+ */
 const REASON_LOST = 'EAGAIN';
 
 /**
@@ -87,7 +90,10 @@ export interface ConnectionOptions {
   /** The delay before reconnecting after a refused handshake. */
   readonly retryMs: number;
   readonly nameOf: (host: string) => Name;
-  /** Used here to report 'down' for a host name that does not resolve, which the socket itself never learns of. */
+  /**
+   * Called with 'down' if the host name does not resolve. The socket cannot report that itself, because it is only ever
+   * given IP addresses.
+   */
   readonly onConnectionChange: OnConnectionChange;
 }
 
@@ -182,7 +188,10 @@ export class Connection {
   }
 }
 
-/** zeromq.js repeats a send, receive or bind that a signal has interrupted. Its other calls fail with EINTR. */
+/**
+ * Repeats a call until no signal interrupts it. zeromq.js does that itself for sending, receiving and binding, but its
+ * other calls fail with EINTR.
+ */
 function retryInterrupted<Result>(call: () => Result): Result {
   for (;;) {
     try {

@@ -16,8 +16,8 @@ export interface TransportLimits {
   /** The maximum number of requests queued for one peer. */
   readonly peerRequests: number;
   /**
-   * The reconnect backoff, which doubles from `reconnectMs` up to `reconnectMaxMs`, with jitter per process. For connections to a
-   * server it doubles only once.
+   * The delay before reconnecting. It doubles with each attempt, from `reconnectMs` up to `reconnectMaxMs`, and each
+   * process adds its own jitter. For connections to a server, it doubles only once.
    */
   readonly reconnectMs: number;
   readonly reconnectMaxMs: number;

@@ -77,8 +77,8 @@ class Helper {
   constructor() {
     this.child = spawn(process.execPath, ['-e', HELPER], {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-      // Clear NODE_OPTIONS so the helper inherits no debugger flags, and the certificates, which are slow to load.
-      // If the executable is Electron, run it as plain Node.
+      // Clear NODE_OPTIONS, so that the helper inherits no debugger flags. Also clear the extra CA certificates, which
+      // are slow to load. If the executable is Electron, run it as plain Node.
       env: {
         ...process.env,
         NODE_OPTIONS: '',

@@ -161,7 +161,10 @@ export class AddressSearch {
     }
   }
 
-  /** Picks a reachable IP address. Prefers the current one, so as not to interrupt a handshake, unless one failed there. */
+  /**
+   * Picks a reachable IP address. The current address is preferred, so as not to interrupt a handshake in progress,
+   * unless a handshake has already failed there.
+   */
   private async choose(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     const first = Math.max(0, addresses.indexOf(this.host) + (this.hasHandshakeFailed ? 1 : 0));
     const reached = await firstToAccept([...addresses.slice(first), ...addresses.slice(0, first)], this.port, signal);

@@ -265,7 +265,10 @@ export type OutboxLimits = Pick<TransportLimits, 'outboxMessages' | 'outboxBytes
  * The socket itself never blocks (`sendTimeout: 0`), because zeromq.js may miss incoming messages while it waits to write.
  */
 export class Outbox implements Dealer {
-  /** A set keeps the order, and unlike a long array it drops its first item in constant time. */
+  /**
+   * The queued messages. A `Set` is used because it keeps their order and, unlike a long array, removes its first item
+   * in constant time.
+   */
   private readonly waiting = new Set<{ readonly frames: Frames; readonly bytes: number }>();
   private bytes = 0;
   private sending: Promise<void> | undefined;

@@ -20,7 +20,10 @@ export type PeerKey = string;
 /** Whether a socket's connection is open, as ZeroMQ reports it. A dead peer stays `up` until its failure is detected. */
 export type ConnectionState = 'up' | 'down';
 
-/** Reports a connection's state. @param refused why the connection was refused or cannot be tried, if known */
+/**
+ * Reports a connection's state.
+ * @param refused why the connection was refused or cannot be attempted, if that is known
+ */
 export type OnConnectionChange = (state: ConnectionState, refused?: RefusalReason) => void;
 
 /**
@@ -109,8 +112,9 @@ export interface Transport {
   /** The public key, in Z85, that the process at this address must have; '' without encryption. */
   keyAt(address: string): string;
   /**
-   * Closes all sockets, waiting up to `lingerMs` for queued messages to be sent. A slow reader may still lose them, because its
-   * next heartbeat resets the connection. For a message that must arrive, wait for its response before closing.
+   * Closes all sockets, waiting up to `lingerMs` for queued messages to be sent. A peer that reads slowly may still
+   * lose them, because its next heartbeat to the closed socket resets the connection. If a message must arrive, wait
+   * for its response before closing.
    */
   close(lingerMs?: number): Promise<void>;
 }

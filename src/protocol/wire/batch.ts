@@ -22,7 +22,10 @@ export interface DecodedBatch extends Batch {
   readonly sizes: readonly number[];
 }
 
-/** Encodes an entry. A client encodes its group of commands once, and servers forward those of plain posts unchanged. */
+/**
+ * Encodes a log entry. Clients use this too, for their groups of commands; a server proposes a group of plain posts as
+ * the client encoded it.
+ */
 export function encodeEntry(entry: Entry): Buffer {
   return pack(toRow(Entry, entry)[0] as readonly unknown[]);
 }

@@ -33,7 +33,10 @@ function bundleOf(messages: readonly Message[]): Message {
   return [Uint8Array.of(KIND), body];
 }
 
-/** The messages of a bundle, as views of it. Frames that are not exactly one valid bundle are returned as one message. */
+/**
+ * Splits a bundle into its messages, without copying. If the frames are not a valid bundle, they are returned unchanged
+ * as a single message.
+ */
 export function unbundled(frames: readonly Uint8Array[]): readonly (readonly Uint8Array[])[] {
   const [header, body] = frames;
   if (frames.length !== 2 || !body || header?.length !== 1 || header[0] !== KIND) return [frames];

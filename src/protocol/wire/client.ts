@@ -87,7 +87,10 @@ function withId<const Type extends string, Body extends object>(type: Type, body
 
 // ---- From a client ------------------------------------------------------------------------------------------------
 
-/** What a passkey has signed. `id`: the hash of its credential ID. `time`: the timestamp in the challenge (proof.ts). */
+/**
+ * A passkey's signature for a sign-in, with the data that it signed. `id` is the hash of the passkey's credential ID,
+ * and `time` is the timestamp in the challenge (proof.ts).
+ */
 const PasskeyProof = record({ id: Name, time: count, clientData: bytes, authenticatorData: bytes, signature: bytes });
 export type PasskeyProof = Of<typeof PasskeyProof>;
 
@@ -110,7 +113,10 @@ const OpenRequest = typed('open', {
   anonymous: flag,
   /** The log position of the last event that the client saw, or 0. The server uses it to detect a rollback of the log. */
   position: count,
-  /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/values/epochs.ts). */
+  /**
+   * The random ID of the log's epoch at `position`. A rollback starts a new epoch, so a mismatch shows that the events
+   * which the client saw were replaced (chat/values/epochs.ts).
+   */
   epoch: Name,
   /** The client has acknowledgements for all its commands up to this sequence number. */
   settled: count,
@@ -122,7 +128,10 @@ const OpenRequest = typed('open', {
   passkey: optional(PasskeyProof),
   /** The display name of a new person who signs up with a join link. */
   fullName: optional(Name),
-  /** Set by a gateway that relays the request. The device has then not proved that it has the client key, so it needs an invitation. */
+  /**
+   * Set by a gateway that relays the request for a device. Such a device has not proved that it has the cluster's
+   * shared client key, so a new person needs an invitation to sign up.
+   */
   isRelayed: optional(flag),
 });
 export type OpenRequest = Of<typeof OpenRequest>;
@@ -130,7 +139,10 @@ export type OpenRequest = Of<typeof OpenRequest>;
 /** Combines `open` with the `read` and `submit` requests that would follow it. The server handles those after sending `welcome`. */
 const LoginRequest = typed('login', {
   open: OpenRequest,
-  /** The position after which to replay events, as in `read`. The position of the `welcome` is both its default and its maximum. */
+  /**
+   * The position after which the server sends missed events, as in `read`. It defaults to the position in the server's
+   * `welcome`, and is capped at that.
+   */
   after: optional(count),
   /** Encoded groups of commands, each handled like a `submit`. */
   groups: checked(
@@ -141,7 +153,10 @@ const LoginRequest = typed('login', {
 });
 export type LoginRequest = Of<typeof LoginRequest>;
 
-/** Requests one sidebar row, or else a page (ADR 53). `from`: 0, or the last page's `next`. `watch` subscribes to changes. */
+/**
+ * Requests the sidebar row of one room or, without `room`, a page of rows (ADR 53). `from` is 0 for the first page, and
+ * otherwise the previous page's `next`. `watch` subscribes to changes of the sidebar.
+ */
 const SidebarRequest = typed('sidebar', {
   id: count,
   room: optional(nameOrId),
@@ -151,10 +166,10 @@ const SidebarRequest = typed('sidebar', {
 });
 export type SidebarRequest = Of<typeof SidebarRequest>;
 
-/** Sidebar rows in the order in which the memberships began. `next` is 0 on the last page. */
+/** A page of sidebar rows, in the order in which the person joined the rooms. `next` is 0 on the last page. */
 const SidebarAnswer = typed('sidebar', { id: count, rows: listOf(SidebarRow), next: count });
 
-/** Tells a subscribed client that a room's sidebar row is out of date, or without `room` that all are. */
+/** Tells a subscribed client that a room's sidebar row is out of date. If `room` is absent, all rows are out of date. */
 const SidebarChanged = typed('sidebar-changed', { room: optional(count) });
 
 /** Where a page of an export begins: a room's ID and a message's index. Both are 0 for the first page. */
@@ -170,14 +185,17 @@ export const ClientRequest = union(
   typed('submit', { group: bytes }),
   /** Requests the person's events after a position. Also subscribes to the presence of the `watched` nicks. */
   typed('read', { after: count, watched: optional(listOf(Name, MAX_WATCHED)) }),
-  /** The last `limit` events of a room before an index (0: from the end). */
+  /** Requests the last `limit` messages of a room before the message number `before`, or the newest ones if `before` is 0. */
   typed('history', { id: count, room: nameOrId, before: count, limit: count }),
-  /** Searches for the last `limit` matching messages before a position (0: from the end). */
+  /** Searches for the last `limit` matching messages before the log position `before`, or the newest ones if `before` is 0. */
   typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
   withId('query', QueryCall),
   /** Queries the status of all servers. */
   typed('cluster', { id: count }),
-  /** Asks for the index of a room's last message up to log `position`. If `position` is 0: of its first message since `time`. */
+  /**
+   * Asks for the index of a room's last message at or before the log position `position`. If `position` is 0, asks
+   * instead for the index of the first message posted at or after `time`.
+   */
   typed('place', { id: count, room: nameOrId, time: count, position: count }),
   /** The person has started or stopped typing in a room. Best effort: it has no response and is not stored. */
   typed('typing', { room: nameOrId, on: flag }),
@@ -188,17 +206,23 @@ export const ClientRequest = union(
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
   PushesRequest,
-  /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
+  /**
+   * Requests replies in the thread of message `index`. If `after` is set, these are the first replies after that
+   * message. Otherwise they are the last replies before message `before`, or the newest replies if `before` is 0.
+   */
   typed('thread', { id: count, room: nameOrId, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
   SyncRequest,
   AttachRequest,
   RelayRequest,
-  /** Requests a `login-challenge`. It is the payload of `hello`. */
+  /** Requests a `login-challenge`. A client sends this as the payload of its `hello` frame, to save a round trip. */
   typed('prelogin', {}),
   LoginRequest,
   MailsRequest,
-  /** Requests a page of one person's messages. `grant` is the position of the command `export-person` (ADR 91). */
+  /**
+   * Requests a page of one person's messages for a data export. `grant` is the log position of the `export-person`
+   * command that authorized the export (ADR 91).
+   */
   typed('export', { id: count, grant: count, from: ExportCursor }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
@@ -232,7 +256,10 @@ export const ServerSummary = record({
 export type ServerSummary = Of<typeof ServerSummary>;
 export type SummaryState = ServerSummary['state'];
 
-/** `isUp`: whether the balancer replies to the heartbeats of the server that was asked. `isOwn`: whether this query came through it. */
+/**
+ * A balancer's status, as the answering server sees it. `isUp` says whether the balancer replies to that server's
+ * heartbeats, and `isOwn` whether this query came through it.
+ */
 export const BalancerSummary = record({ name: text, isUp: flag, isOwn: flag });
 export type BalancerSummary = Of<typeof BalancerSummary>;
 
@@ -247,8 +274,9 @@ const RoomState = record({ id: count, name: text, messages: count, read: count }
 export type RoomState = Of<typeof RoomState>;
 
 /**
- * A person's online state and away text ('' if not away). `before` is their nick before this update. `person` is their number, or
- * 0 if the chat has forgotten them. An update with a `profile` reports only a change of that profile.
+ * A person's online state and away text ('' if not away). `before` is their nick before this update. `person` is their
+ * numeric ID, or 0 if their account no longer exists. If `profile` is present, the update reports only a change of the
+ * profile.
  */
 const Presence = record({
   before: text,
@@ -260,7 +288,7 @@ const Presence = record({
 });
 export type Presence = Of<typeof Presence>;
 
-/** `hint` is advice that mentions a command to type. */
+/** The fields that explain why something was refused. `hint` is optional advice that names a command for the user to type. */
 const REFUSAL = { code: text, message: text, hint: optional(text) };
 
 /** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
@@ -292,7 +320,7 @@ export const ServerMessage = union(
     rooms: listOf(RoomState),
     /** The person's numeric ID, or 0 for a read-only device. */
     person: count,
-    /** The numeric ID of the person whose budgets the session uses, such as a bot's owner. */
+    /** The numeric ID of the session's budget owner, whose rate limits it counts against: the person themselves, or a bot's owner. */
     payer: count,
   }),
   typed('refused', {
@@ -310,8 +338,8 @@ export const ServerMessage = union(
    */
   typed('deliver', { epoch: Name, runs: WireRuns }),
   /**
-   * The answer to `read`: the events that pass `mayReplay` in (after, through]. `live`: later events will come as `deliver`. `epoch`
-   * is that of `through`.
+   * The response to `read`: the events at positions in (after, through] that the client may see. `live` is true if the
+   * client has caught up, so that later events will arrive as `deliver`. `epoch` is the log's epoch at `through`.
    */
   typed('page', { after: count, through: count, live: flag, epoch: Name, runs: WireRuns }),
   /**
@@ -336,11 +364,14 @@ export const ServerMessage = union(
     servers: listOf(ServerSummary, MAX_SERVERS),
     balancers: listOf(BalancerSummary),
   }),
-  /** `index` is 0 if no message matches. `position` is the message's position, if the query was by position. */
+  /**
+   * The response to `place`. `index` is the message's index, or 0 if no message matches. `position` is the message's
+   * log position, if the request asked by position.
+   */
   typed('place', { id: count, index: count, position: count }),
   /**
-   * A request was refused: `message` says why. `seq` is the sequence of its first command; 0 if it has none or cannot be
-   * decoded.
+   * A request was refused, and `message` says why. `seq` is the sequence number of the request's first command, or 0
+   * if it has no commands or cannot be decoded.
    */
   typed('error', { id: count, seq: count, code: text, message: text }),
   /** Whether there is a majority, so that commands can be committed, as far as this server knows. */
@@ -348,9 +379,12 @@ export const ServerMessage = union(
   /** The session posts too fast. Its commands wait, and at most `perSecond` of them are proposed each second. */
   typed('slowed', { perSecond: count }),
   /**
-   * People who went online or offline, or changed their away text or nick. Sent to themselves, to those who share a room or
-   * conversation with them, and to their watchers. Updates with the same `edition` (batch number) may repeat a person.
-   * `outside` marks the updates for conversation partners and watchers, which are sent after those for rooms.
+   * Lists people who went online or offline, or changed their away text or nick. It is sent to those people
+   * themselves, to everybody who shares a room or direct conversation with them, and to clients that watch their
+   * nicks.
+   *
+   * `edition` numbers the batch of updates. A client can get the same person in several messages of one batch.
+   * `outside` marks the messages for conversation partners and watchers, which are sent after the messages for rooms.
    */
   typed('presence', { position: count, edition: count, people: listOf(Presence), outside: optional(flag) }),
   /** An empty message. The sequence number in its routing frame lets the client detect that earlier messages were lost. */
@@ -375,7 +409,10 @@ export const ServerMessage = union(
   SidebarChanged,
   SyncMessage,
   RelayMessage,
-  /** A `challenge` that the client may answer with `login`. `bindsLogins` tells clients of 0.5.0 that the chat has a URL. */
+  /**
+   * Like `challenge`, but the client may answer it with `login`. `bindsLogins` exists for clients of Synod 0.5.0, and
+   * tells them that the chat has a URL to include in their signature.
+   */
   typed('login-challenge', { nonce: bytesOf(NONCE_BYTES), bindsLogins: flag }),
   MailsAnswer,
   /** The response to `export`. Only the first page has the profile and photo, and the last has no `next`. */

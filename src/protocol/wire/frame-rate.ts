@@ -24,7 +24,7 @@ export class FrameRate {
     return this.notices.pass(nowMs) === undefined ? 'drop' : 'tell';
   }
 
-  /** Returns the tokens that were charged for these payload bytes. The frames that carried them still count. */
+  /** Gives these payload bytes back to the client's rate limit. The frames that carried them still count, as if they had been empty. */
   refund(payloadBytes: number): void {
     this.frames.giveBack(Math.floor(payloadBytes / this.limits.frameBytes));
   }

@@ -85,8 +85,9 @@ export interface Addressee {
 
 export const FromClient = union(
   /**
-   * Requests a server. `previous` is the client's last server, or 0. `cluster` is the expected name, or '' for any. A payload goes
-   * to the server if one is assigned at once.
+   * Asks the balancer to assign a server. `previous` is the client's last server, or 0. `cluster` is the cluster name
+   * that the client expects, or '' for any. If the frame has a payload and a server is assigned at once, the payload
+   * is forwarded to it.
    */
   typed('hello', { version, cluster: ClusterName, previous: ServerId }),
   /** A keepalive. It echoes the balancer's last flow-control token (0 if none), which proves how far the client has read. */
@@ -106,7 +107,11 @@ export type ClientFrame =
   /** Carries a payload, which the balancer forwards to the server that the client is assigned to. */
   | { readonly type: 'data'; readonly assignment: Assignment };
 
-/** Checks a client's `hello`. @param clients how many other clients are connected @returns why it is refused; undefined if it is not */
+/**
+ * Checks a client's `hello`.
+ * @param clients how many other clients are connected
+ * @returns the reason for refusing the client; undefined if it is accepted
+ */
 export function refuseHello(
   hello: Extract<ClientFrame, { readonly type: 'hello' }>,
   cluster: string,
@@ -192,7 +197,10 @@ export const ToClient = union(
   typed('addresses', { addresses: Addresses }),
   /** Sent by a gateway that had no server for `afterMs` and now has one. The session is still open, but its requests may have been lost. */
   typed('moved', { server: ServerId, reason: OutageReason, afterMs: count }),
-  /** Answers `prefer`: the longest time for which one of those servers has been able to serve without a break. */
+  /**
+   * The response to `prefer`. `servingMs` is the longest time for which any of the preferred servers has been able to
+   * serve without a break.
+   */
   typed('preferred', { servingMs: count }),
 );
 
@@ -254,12 +262,16 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
 
 export const ToServer = union(
   /**
-   * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
-   * server that its earlier client assignments are no longer valid. `padding` is that of the server's last heartbeat.
+   * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change
+   * tells the server that its earlier client assignments are no longer valid. `padding` echoes the padding of the
+   * server's last heartbeat, so that large packets are tested in both directions.
    */
   typed('beat', { instance: Instance, padding: Padding }),
   typed('assign', { assignment: Assignment }),
-  /** The assignment has ended. `hasLeft`: because of the client itself, and not because it was moved. */
+  /**
+   * A client's assignment to this server has ended. `hasLeft` is true if the client itself left or stopped reading, and
+   * false if the balancer moved it.
+   */
   typed('gone', { assignment: Assignment, hasLeft: flag }),
   typed('refused', { reason: RefuseReason }),
 );

@@ -7,7 +7,10 @@ export interface GatewayGreeting<Limits> {
   readonly url?: string | undefined;
   /** The gateway's protocol version. Gateways of 0.5.0 leave it out. */
   readonly version?: number;
-  /** These two fields exist only for 0.5.0 clients. Without them, those would neither sign the URL nor send binary messages. */
+  /**
+   * This and the next field exist only for clients of Synod 0.5.0, which otherwise would not sign the URL at login or
+   * send binary messages.
+   */
   readonly bindsLogins: boolean;
   readonly takesBinary: true;
 }
@@ -20,7 +23,10 @@ export function toBinaryMessage(route: Uint8Array, payload: Uint8Array): Uint8Ar
   return message;
 }
 
-/** A client may announce its first frame as `?first=` in the WebSocket's URL. The gateway then answers it with the greeting (ADR 76). */
+/**
+ * A client may name its first frame in the WebSocket's URL, as `?first=`. The gateway then sends the response to that
+ * frame together with its greeting, which saves a round trip (ADR 76).
+ */
 export type FirstFrame = 'hello' | 'info-request';
 
 /** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */

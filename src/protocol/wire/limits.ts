@@ -8,8 +8,9 @@ export const MAX_PAYLOAD_BYTES = 8 * 1024 * 1024;
 /** The maximum size of a payload from a client: enough for a full group of commands or the longest text. */
 export const MAX_REQUEST_BYTES = 128 * 1024;
 /**
- * The maximum size of a payload that a client sends, or that a gateway relays for one. With the headers of the relay and of the
- * encryption it fits in `clientIntake.frameBytes`, above which a balancer closes the connection.
+ * The maximum size of a payload that a client sends, or that a gateway relays for a client. It leaves room for the
+ * relay and encryption headers within `clientIntake.frameBytes`, because a balancer closes a connection that sends a
+ * larger frame.
  */
 export const MAX_SENT_BYTES = 71 * 1024;
 /** The maximum total size and number of command groups in a `login`. They are small, as the server holds them before authentication. */

@@ -45,7 +45,10 @@ const signed = converted(
 /** Printable ASCII without spaces, so it is safe to write to a terminal. */
 const word = textLike(/^[!-~]{0,300}$/, 'a word');
 
-/** The result of a server's latest health check of a gateway. `isLocal`: it was sent to the server's own host, bypassing DNS. */
+/**
+ * The result of a server's latest health check of a gateway. `isLocal` is true if the check was sent to the server's
+ * own host, bypassing DNS.
+ */
 const Probe = record({
   url: text,
   isLocal: flag,
@@ -83,7 +86,7 @@ export const ServerStatus = record({
   files: count,
   fileBytes: count,
   fileQuota: count,
-  /** The last backup. If `round` is 0 there is none, and the age is that of the cluster. */
+  /** The log round and the age of the last backup. If there has been no backup, `round` is 0 and `ageMs` is the age of the cluster. */
   backup: optional(record({ round: count, ageMs: count })),
   /** The IDs of the balancers that answer this server. */
   balancers: optional(listOf(count, 64)),
@@ -255,7 +258,10 @@ export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchChu
 
 // ---- Between servers that do not have the same log ----------------------------------------------------------------
 
-/** Announces that the sender has no log yet. `disk` is the ID of its data folder if that was restored from a backup, else ''. */
+/**
+ * Announces that the sender has no log yet. If the sender was restored from a backup, `disk` is the ID of its data
+ * folder; otherwise it is ''.
+ */
 const NoLogId = typed('NoLogId', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
 export type NoLogId = Of<typeof NoLogId>;
 
@@ -322,8 +328,9 @@ export const PeerEnvelope = record({
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
 /**
- * The padding for a message that tests whether a link passes large packets. During a test, state digests and an idle follower's probes
- * of its leader are padded. Pre-votes are always padded, so that a server whose link drops large packets cannot win an election.
+ * Returns the padding to add to a message, which tests whether a link passes large packets. While a test runs, state
+ * digests are padded, and so are the empty batches that an idle follower forwards to its leader. Pre-votes are always
+ * padded, so that a server whose link drops large packets cannot win an election.
  */
 export function paddingOf(message: PeerEnvelope['message'], isTesting: boolean): string | undefined {
   const isProbe = message.type === 'StateDigest' || (message.type === 'Forward' && message.commands.length === 0);

@@ -1,8 +1,11 @@
 /**
  * Device authentication by challenge and response. Each device has an Ed25519 key (RFC 8032). Whenever a client is assigned to a
  * server, the server issues a nonce. The client signs it together with the balancer's public key, the cluster name and the
- * session ID, so the signature cannot be replayed. A fake cluster could have the client sign the real cluster's nonce. Over CURVE,
- * the balancer's key prevents that. A WebSocket only claims that key, so there the client also signs the URL (ADR 69).
+ * session ID, so the signature cannot be replayed.
+ *
+ * A fake cluster could pass on the real cluster's nonce, and log in with the client's signature. Over CURVE, signing
+ * the balancer's key prevents that, because the connection authenticates that key. Over a WebSocket, the gateway
+ * merely states the key, so the client also signs the URL that it connected to (ADR 69).
  */
 
 import { sha256 } from '#crypto';
@@ -27,8 +30,9 @@ export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
 }
 
 /**
- * The length of each kind of secret, at 5 bits a character. The lengths differ, so the length identifies the kind. The first three are
- * short because people type them. A device code is safe despite that: it expires in ten minutes, and guesses are rate-limited.
+ * The length in characters of each kind of secret, at 5 bits per character. Each kind has a different length, so the
+ * length identifies the kind. Device, mail and recovery codes are short because people type them. The shortest, a
+ * device code, is still safe because it expires in ten minutes and guesses are rate-limited.
  */
 export const SECRET_CHARS = {
   deviceCode: 8,
@@ -39,7 +43,10 @@ export const SECRET_CHARS = {
   password: 28,
 } as const;
 
-/** The challenge that a passkey signs to sign in the device with this key. Any server can check it without storing pending sign-ins. */
+/**
+ * The challenge that a passkey signs in order to sign in the device with this public key. It is derived from the key
+ * and the time, so any server can check it without storing pending sign-ins.
+ */
 export function passkeyChallenge(key: Uint8Array, time: number): Uint8Array {
   return ENCODER.encode(`synod sign-in ${sha256(key)} ${time}`);
 }
@@ -65,7 +72,10 @@ export function isProof(key: Uint8Array, signature: Uint8Array, proven: Proven):
   return isSignature(key, signedBytes(proven), signature);
 }
 
-/** Each part but the last has a fixed length or is preceded by its length, so different values never give the same bytes. */
+/**
+ * Encodes the values that a device signs. Each value but the last has a fixed length or is preceded by its length, so
+ * different values never give the same bytes.
+ */
 function signedBytes({ nonce, balancer, cluster, session, url }: Proven): Uint8Array {
   const [context, address] = url === undefined ? [CONTEXTS.withoutUrl, ''] : [CONTEXTS.withUrl, new URL(url).href];
   const texts = [balancer, cluster, session].flatMap(withLength);

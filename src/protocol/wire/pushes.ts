@@ -11,7 +11,10 @@ import { WireRuns } from './events';
 /** The maximum number of pushes that the sender has in flight. */
 export const MAX_IN_FLIGHT = 512;
 
-/** Polls for pushes to send. `after`: the log position that the gateway has processed. `busy`: its pushes in flight (`packBusy`). */
+/**
+ * A gateway's poll for push notifications to send. `after` is the log position up to which the gateway has processed
+ * events. `busy` lists the pushes that it is still sending, encoded by `packBusy`.
+ */
 export const PushesRequest = typed('pushes', { id: count, after: count, busy: bytes });
 export type PushesRequest = Of<typeof PushesRequest>;
 
@@ -63,7 +66,7 @@ const ANSWER = {
   /** The new notifications caused by events up to log position `through`. The gateway must write them to the log. */
   notifications: listOf(record(NEW_NOTIFICATION)),
   through: count,
-  /** The last checkpoint: the log position up to which events are recorded as checked for notifications. */
+  /** The log position up to which the log itself records that events have been checked for notifications. */
   saved: count,
   pushes: listOf(DuePush),
   /** The delay before the next poll, unless `pushes-due` arrives earlier. */
@@ -91,7 +94,7 @@ const DueMail = record({
   to: text,
   /** The recipient's nick or, for a confirmation or an invitation, the nick of the person who requested it. */
   nick: text,
-  /** For a page (kind `call`): the time of the escalation step that it belongs to. */
+  /** For a mail that pages somebody (kind `call`): the time of the escalation step that caused it. */
   time: count,
   messages: WireRuns,
   /** The log positions of the pending notifications that are finished once this mail is sent. */

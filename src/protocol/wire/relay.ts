@@ -24,7 +24,10 @@ const FromGateway = union(
 );
 export type FromGateway = Of<typeof FromGateway>;
 
-/** A request without items is a heartbeat, which the server answers with its cursor. */
+/**
+ * Carries items from a gateway's channels to its server. A request without items is a heartbeat, which the server
+ * answers with its current `Cursor`.
+ */
 export const RelayRequest = typed('relay', { items: listOf(FromGateway) });
 
 const ToGateway = union(
@@ -32,16 +35,25 @@ const ToGateway = union(
   typed('unassign', { channel: count }),
   /** These bytes were part of an upload, and do not count against the channel's rate limit. */
   typed('refund', { channel: count, bytes: count }),
-  /** Ends the response to `attach`. Only the listed channels stay open. Unless `isReplayed`, their clients must fetch missed events. */
+  /**
+   * Ends the response to `attach`. Only the listed channels stay open. If `isReplayed` is false, the server did not
+   * replay missed events, so each channel's client must fetch them itself.
+   */
   typed('attached', { channels: listOf(count), isReplayed: flag }),
 );
 export type ToGateway = Of<typeof ToGateway>;
 
-/** `epoch` is the epoch at the cursor's position. `more`: further items precede this cursor, so the gateway must not save it yet. */
+/**
+ * Carries items from a server to a gateway's channels. `epoch` is the log's epoch at the cursor's position. If `more`
+ * is true, further messages for the same cursor follow, so the gateway must not save the cursor yet.
+ */
 export const RelayMessage = typed('relay', { items: listOf(ToGateway), cursor: Cursor, epoch: Name, more: flag });
 export type RelayMessage = Of<typeof RelayMessage>;
 
-/** Upper bounds on the encoded size of an item and of a channel's number. The first also bounds the number of items in a batch. */
+/**
+ * Upper bounds on the encoded size of a relayed item without its payload, and of a channel's number. Counting
+ * `ITEM_BYTES` for each item also limits the number of items in a batch.
+ */
 const ITEM_BYTES = 128;
 const CHANNEL_BYTES = 5;
 

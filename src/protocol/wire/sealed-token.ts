@@ -34,7 +34,10 @@ export function isKeyOfToken(key: Uint8Array, secret: string): boolean {
   return keyText(signerOfKey(keyOfToken(secret)).key) === keyText(key);
 }
 
-/** Encrypts or decrypts. The counter may start at zero, because a hash only ever encrypts its own secret. */
+/**
+ * Encrypts or decrypts a token's secret, with its hash as the key. The cipher's counter can safely start at zero each
+ * time, because each key only ever encrypts that one secret.
+ */
 function crypt(hash: string, bytes: Uint8Array): Buffer {
   return createCipheriv('aes-128-ctr', Buffer.from(hash, 'hex'), Buffer.alloc(16)).update(bytes);
 }

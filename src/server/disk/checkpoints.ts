@@ -297,8 +297,9 @@ export class Checkpoints {
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
-    // Skip snapshots while the queue is long, but always two in a row. Snapshots alternate between the two copies of
-    // their part files, and the two snapshots that are kept must not use the same copy.
+    // Skip snapshots while many checkpoints are queued, but always skip two in a row. Consecutive snapshots alternate
+    // between two copies of their part files. Skipping only one would make the two kept snapshots share a copy, so that
+    // one damaged file could ruin both.
     const shouldSkip = this.due.length > (this.skipped % PART_COPIES === 0 ? KEPT_SNAPSHOTS : 1);
     if (!walk || (shouldSkip && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {

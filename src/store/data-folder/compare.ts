@@ -26,7 +26,8 @@ export function comparedThrough(servers: readonly ExaminedServer[]): ReadonlyMap
 }
 
 /**
- * The last committed round that both servers have, or −1. An identical snapshot counts as having all rounds before it.
+ * The last committed round that both servers have stored, or −1. If they have an identical snapshot, all rounds before
+ * it count as stored by both.
  */
 function lastInCommon(one: ExaminedServer, other: ExaminedServer): number {
   let last = -1;

@@ -108,7 +108,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   };
 }
 
-/** The Paxos state of a single-server cluster before its first promise. */
+/** The Paxos state to assume for a single-server cluster whose journal is still empty. */
 const NO_LOG: StoredState = {
   state: {
     promised: NO_BALLOT,
@@ -190,7 +190,8 @@ export function summaryOfLost(lost: readonly LostMessages[]): string {
   const ranges = lost.filter(({ isFile }) => !isFile);
   const messages = ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
   const files = new Set(lost.flatMap(({ isFile, room, from }) => (isFile ? `${room} ${from}` : []))).size;
-  // The stored chunks of an uploaded file do not record when it was uploaded, so prefer the times of lost messages.
+  // Take the time span from the lost messages, if there are any. Lost chunks of uploaded files do not record when they
+  // were uploaded.
   const dated = ranges.length > 0 ? ranges : lost;
   const sinceMs = dated.reduce((min, one) => Math.min(min, one.sinceMs), Number.POSITIVE_INFINITY);
   const untilMs = dated.reduce((max, one) => Math.max(max, one.untilMs), 0);

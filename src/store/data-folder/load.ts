@@ -41,15 +41,15 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   if (!('bad' in start)) return { ...notes, ...start, log, gap: gapIn(log, start.snapshot?.round ?? 0) };
   const gap = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${start.bad}`;
   if (!mayHaveGaps(log.state)) throw new StorageError('corrupt', gap);
-  // The journal still has every promise and vote, so the server can keep it. The rounds that only the damaged snapshots
-  // covered are fetched from a peer, like any other missing rounds.
+  // No snapshot is usable, but the journal still has every Paxos promise and vote, so the server can keep the journal.
+  // The rounds that only the damaged snapshots covered are fetched from a peer, like any other missing rounds.
   return { ...notes, ...NO_SNAPSHOT, log: { ...log, first: 0 }, gap };
 }
 
 type Start = Pick<StoredServer, 'snapshot' | 'missing'>;
 const NO_SNAPSHOT: Start = { snapshot: undefined, missing: [] };
 
-/** Chooses the snapshot that the server starts from: the newest usable one that the stored log continues. */
+/** Chooses the snapshot that the server starts from: the newest usable one after which the stored log has no missing rounds. */
 async function startOf(storage: Storage, log: StoredState): Promise<Start | Bad> {
   const files = new Set(await storage.names('history'));
   let bad = 'there is none';

@@ -29,8 +29,8 @@ export interface Repair {
   /** The messages that cannot be recovered. */
   readonly lost: readonly LostMessages[];
   /**
-   * Whether some messages are recovered from other files of the backup than exact copies of the damaged ones. Those
-   * files may be older than an edit or deletion of the messages.
+   * Whether some messages are recovered from backup files that are not exact copies of the damaged files. Such a file
+   * may predate an edit or deletion, so a recovered message may be out of date.
    */
   readonly hasBorrowed: boolean;
   /** If the journal is damaged, everything after this time (epoch milliseconds) may be lost. Undefined if its end is intact. */
@@ -120,8 +120,8 @@ export async function planRepair(
   const writesSnapshot = mustReplay || (check?.damaged.length ?? 0) > 0;
   const unneeded = [
     ...damaged,
-    // Remove the other snapshots if a newer one exists, because the server would start from it and not from the chosen
-    // one.
+    // Remove every old snapshot if the repair writes a new one. Otherwise, if the chosen snapshot is not the newest,
+    // remove all but the chosen one, because a server always starts from the newest.
     ...snapshots.filter((name) => writesSnapshot || (start !== starts[0] && name !== snapshot?.file.name)),
     ...(isOfBackup ? await storage.names('history') : []),
   ];
@@ -167,7 +167,7 @@ async function inventoryOf(
     const check = snapshot && (await finish(checkSegments(snapshot), storage));
     damaged.push(...(check?.damaged ?? []).map(({ name }) => name));
     starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
-    // Stop at a snapshot from which nothing is lost, because an older one cannot be better.
+    // Stop at the first snapshot that loses no data, because an older snapshot cannot do better.
     if (isLogWhole && lostIn(check) === 0 && check?.damaged.length === 0) break;
   }
   return { starts, damaged, hasMended };
@@ -270,7 +270,10 @@ function batchesIn(rounds: StoredState['accepted']): readonly Batch[] {
   return rounds.map(({ value }) => decodeBatch(value)).flatMap((batch) => ('bad' in batch ? [] : batch));
 }
 
-/** Chooses the candidate whose log reaches furthest. Ties go to the fewest lost messages, and then to the newest. */
+/**
+ * Chooses the snapshot to resume from: the one after which the log can be replayed furthest. Ties go to the snapshot
+ * with the fewest lost messages, and then to the newest.
+ */
 function bestOf(starts: readonly Start[]): Start | undefined {
   return starts.toSorted((a, b) => b.end - a.end || lostIn(a.check) - lostIn(b.check))[0];
 }

@@ -33,14 +33,15 @@ import { decodeBatch } from '../../protocol/wire/batch';
 import type { History } from '../history/history';
 
 /**
- * The commands that only move a read marker. They are kept, because a marker that is a few messages off does no harm.
+ * The commands that only move a read marker. They are replayed even if lost rounds have shifted the message numbers,
+ * because a marker that is a few messages off does no harm.
  */
 const MARKERS = ['read', 'read-thread', 'close-conversation'];
 const NO_OP = PLACEHOLDER as GroupCommand;
 /** The commands whose refusal during the replay is not reported, because nothing of value is lost with them. */
 const HARMLESS = [...MARKERS, NO_OP.type, 'close'];
 
-/** A message that was refused, for example because its room or its author's session began in a lost round. */
+/** A message that the replay could not apply, for example because its room or its author's session was created in a lost round. */
 export interface UnappliedMessage {
   /**
    * The name of the message's room, as far as it is known. `isPublic` says whether that room exists and is open to all.
@@ -62,7 +63,10 @@ export interface Replayed {
    * The number of messages and other commands known to be lost, counted from gaps in the sessions' sequence numbers.
    */
   readonly lostCommands: number;
-  /** How many commands after the gap were dropped, including the replies that became plain messages. */
+  /**
+   * How many commands after a lost round were dropped because they refer to a message whose number may have shifted.
+   * This includes the replies that were turned into plain messages.
+   */
   readonly dropped: number;
   readonly unapplied: readonly UnappliedMessage[];
   /**
@@ -89,13 +93,13 @@ export function replay(
 class Replay {
   private readonly found = { sinceMs: 0, untilMs: 0, lostRounds: 0, lostCommands: 0 };
   /**
-   * Each room's message count before the first lost round, up to which message numbers are certain. Undefined until
-   * that round.
+   * Each room's message count just before the first lost round. Message numbers up to that count cannot have shifted.
+   * Undefined until the replay reaches a lost round.
    */
   private certain: ReadonlyMap<string, number> | undefined;
   /**
-   * The commands that are readable, were dropped, or are not applied yet. All three are keyed by session and sequence
-   * number.
+   * This and the next two fields track commands by session and sequence number: those that are in the readable rounds,
+   * those that the replay dropped, and those that it has not applied yet.
    */
   private readonly readable = new Set<string>();
   private readonly dropped = new Set<string>();
@@ -140,9 +144,9 @@ class Replay {
   }
 
   private apply(round: number, batch: Batch, entries: readonly Entry[]): void {
-    // The replay skips erasures, which the server performs once it runs again. Entries that refer to the last erasure
-    // are given the one that this state knows, because a backup's snapshot may be older than the erasure that they
-    // name.
+    // Skip `erase` entries; the server erases deleted text once it runs again. Some entries name the round of the last
+    // erasure (`erasedAt`). Replace that with the last erasure that the replayed state knows of, because a backup's
+    // snapshot may be older than the erasure that they name.
     const erasedAt = this.chat.lastErasure.round;
     const kept = entries.flatMap((one) => (one.type === 'erase' ? [] : 'erasedAt' in one ? { ...one, erasedAt } : one));
     const applied = this.chat.apply(round, { ...batch, entries: kept });

@@ -45,7 +45,7 @@ const Head = record({
   owed: listOf(StoredErasure, ANY_SIZE),
   /** The size in bytes of each chunk of the chat state, or `IN_PART`. */
   chunks: listOf(count, ANY_SIZE),
-  /** For each erasure in `owed`, the texts that were replaced by edits and must be erased too. */
+  /** For each pending erasure in `owed`, the old versions of edited texts, which must be erased too. */
   replaced: listOf(listOf(ReplacedText, ANY_SIZE), ANY_SIZE),
   /** The file of each chunk that is `IN_PART`, in order. */
   parts: listOf(record({ name: text, bytes: count }), ANY_SIZE),
@@ -63,11 +63,12 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
 }
 
 /**
- * The metadata of a new snapshot. Omit `since` if the last segment file is full, and `owed` if no deleted data awaits purging.
+ * The metadata for writing a new snapshot. Omit `since` if the last history segment is full, and `owed` if no deleted
+ * data is still waiting to be erased from disk.
  */
 type NewHead = Omit<Head, 'chunks' | 'parts' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
 
-/** The rows of one list of the state that were read from a part file. `end` is exclusive. */
+/** Identifies the rows that one part file of a snapshot contains: a range within one of the chat state's lists. `end` is exclusive. */
 interface PartRange {
   readonly file: KeptFile;
   readonly list: string;
@@ -123,8 +124,8 @@ export function* filesOf(file: KeptFile): Work<readonly KeptFile[] | Bad> {
  * How the parts of a snapshot are read.
  * - `quick` checks only their checksums.
  * - `salvage` checks their hashes, and reads the other copy of a damaged part. The result lists the copies that were read.
- * - `verify` checks their hashes, and the references between their rows. A server must not ask for this: it has to start from
- *   every snapshot that `checkSnapshot` accepted.
+ * - `verify` checks their hashes, and the references between their rows. A starting server must not use this mode: it
+ * is stricter than `checkSnapshot`, and a server has to be able to start from every snapshot that passed that check.
  */
 export type OpenMode = 'quick' | 'salvage' | 'verify';
 

@@ -36,7 +36,7 @@ export interface SnapshotPart extends KeptFile {
 export interface PartOptions {
   /** The approximate size of a part. It must be the same on all servers. */
   readonly partBytes: number;
-  /** Which of the `PART_COPIES` copies of each part file this snapshot uses, counted from 0. */
+  /** Which of the `PART_COPIES` copies of each part file the new snapshot uses, counted from 0. */
   readonly copy: number;
   /** The parts of an earlier snapshot of the same state object, which are reused if their rows have not changed. */
   readonly earlier: readonly SnapshotPart[];
@@ -101,7 +101,8 @@ function encodePart(schema: Schema<unknown>, rows: readonly unknown[], start: nu
     const rowBytes = sizeOf(row);
     bytes += rowBytes;
     if (bytes < MIN_FACTOR * partBytes) continue;
-    // A row is a boundary with a probability in proportion to its size, so that the parts of all lists have similar sizes.
+    // End the part after this row with a probability proportional to the row's size. Parts then have similar sizes in
+    // bytes, however large their rows are.
     const isBoundary = new Digest().row(row).firstWord / 2 ** 32 < rowBytes / partBytes;
     if (isBoundary || bytes >= MAX_FACTOR * partBytes) return values;
   }

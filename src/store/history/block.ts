@@ -26,7 +26,10 @@ const NUMBERS_BYTES = 80;
 const UNIT_BYTES = 3;
 /** The initial capacity of a block's buffer, in bytes. */
 const FIRST_BYTES = 256;
-/** Texts of at least this size are referenced, not copied: the log keeps them in memory until their segment is written. */
+/**
+ * Texts of at least this many bytes are referenced by a block instead of copied into it. That costs no extra memory,
+ * because the Paxos log holds them until their segment is written.
+ */
 const MIN_VIEW_BYTES = 4096;
 
 export interface Block {
@@ -50,7 +53,7 @@ interface Author {
   readonly session: string;
   readonly nick: string;
   readonly person: number;
-  /** The sequence number expected in this author's next run. */
+  /** The command sequence number that this author's next events are expected to have. Only the difference from it is stored. */
   seq: number;
 }
 
@@ -78,7 +81,10 @@ export class BlockWriter {
     return this.events > 0 ? this.blockOf(this.writer.view()) : undefined;
   }
 
-  /** Appends a run. @returns the block if it is now full; the next run then starts a new block */
+  /**
+   * Appends a run (consecutive events by one author) to the current block.
+   * @returns the block if it is now full; the next run then starts a new block
+   */
   add(run: EventRun): Block | undefined {
     const { kind, room, texts, position, index, round, time } = run;
     const isMessage = ALL_MESSAGE_KINDS.has(kind);
@@ -154,7 +160,10 @@ export class BlockWriter {
   }
 }
 
-/** Encodes runs as blocks. @param runs the runs of one room, in order */
+/**
+ * Encodes events as history blocks.
+ * @param runs the events of one room, in order
+ */
 export function blocksOfRuns(runs: readonly EventRun[]): Block[] {
   const writer = new BlockWriter();
   const full = runs.flatMap((run) => writer.add(run) ?? []);
@@ -209,8 +218,8 @@ export function readBlock(reader: ByteReader): Block {
 }
 
 /**
- * The cost of decoding a run, in steps of the work budget (one step is about one map lookup). Each of its events adds
- * one.
+ * The cost of decoding one run of events, in steps (lib/steps.ts; a step is about one map lookup). Each event in the
+ * run costs one more step.
  */
 const RUN_STEPS = 3;
 

@@ -42,8 +42,8 @@ export function* deletionsIn(segments: readonly SegmentInfo[]): Work<Erasure> {
 }
 
 /**
- * Fills each range of lost messages from the segments of an earlier copy, from its start up to the first message that
- * the copy lacks too.
+ * Recovers lost messages from the segments of an earlier copy of the history. Each range of lost messages is filled
+ * from its beginning, up to the first message that the earlier copy lacks too.
  */
 export function* borrow(segments: readonly SegmentInfo[], holes: readonly Hole[], deleted: Erasure): Work<Borrowed> {
   const left = [...holes];

@@ -64,7 +64,10 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
   };
-  /** Records a gap if the room's next event says that more messages precede it (`messagesBefore`) than were found. */
+  /**
+   * Records a range of missing messages if the room's next event says that more messages precede it (`messagesBefore`)
+   * than the check has found so far.
+   */
   const onNext = (room: string, messagesBefore: number, next: Moment) => {
     const after = reachedIn(room);
     if (messagesBefore > after.messages)

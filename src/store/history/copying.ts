@@ -12,7 +12,7 @@ export function isSegment({ name }: Pick<KeptFile, 'name'>): boolean {
   return name.startsWith('history/');
 }
 
-/** Like `Storage.complete`, but keeps the intact chunks of a damaged segment. */
+/** Verifies and finishes a received file, like `Storage.complete`. If the file is a damaged segment, its intact chunks are kept. */
 export function completeFile(file: KeptFile): Work<boolean> {
   const offsetsIn = (directory: Uint8Array) => new Segment({ ...file, after: 0, through: 0 }, directory).offsets;
   return call('complete', file, isSegment(file) ? offsetsIn : undefined);
@@ -29,7 +29,11 @@ export function* readForCopy({ name, bytes }: KeptFile, offset: number, maxLengt
   return { range: isCutOff ? Buffer.concat([range], length) : range, isCutOff };
 }
 
-/** Copies a file between two folders, unless it is there already. @returns whether the copy is whole @throws StorageError */
+/**
+ * Copies a file from one folder to another, unless it is there already.
+ * @returns whether the destination now has an intact copy
+ * @throws StorageError
+ */
 export async function copyFile(file: KeptFile, from: Storage, to: Storage): Promise<boolean> {
   if (await finish(completeFile(file), to)) return true;
   for (let offset = 0; offset < file.bytes; offset += TRANSFER_CHUNK_BYTES) {

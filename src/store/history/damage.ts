@@ -81,7 +81,10 @@ function* readInSteps(
   return isWhole;
 }
 
-/** Reads up to the first damaged chunk. A chunk's length is found by trying block boundaries until the checksum matches. */
+/**
+ * Reads a segment whose directory is damaged, from its start up to the first damaged chunk. Without the directory, each
+ * chunk's length is found by trying block boundaries until the checksum matches.
+ */
 function* readWithoutDirectory({ name, bytes: size }: SegmentInfo, onBlock: (block: Block) => void): Work<void> {
   for (let offset = 0, chunk: Uint8Array | undefined; ; offset += CHUNK_EXTRA_BYTES + chunk.length) {
     const bytes = yield* unlessDamaged(call('readRange', name, offset + CHUNK_EXTRA_BYTES, MAX_CHUNK_BYTES));
@@ -90,7 +93,8 @@ function* readWithoutDirectory({ name, bytes: size }: SegmentInfo, onBlock: (blo
       chunk = (yield* unlessDamaged(call('read', name, offset, [length])))?.[0];
       if (chunk) break;
     }
-    // If only the trailer is damaged, the directory has a valid checksum, and may happen to decode as blocks.
+    // Stop at the last chunk, which is the directory. If only the file's trailer is damaged, that chunk has a valid
+    // checksum, and could by chance be decoded as blocks of events.
     if (!chunk || offset + CHUNK_EXTRA_BYTES + chunk.length + TRAILER_BYTES === size) return;
     blocksIn(chunk).forEach(onBlock);
   }
@@ -113,7 +117,8 @@ function lengthsIn(bytes: Uint8Array): readonly number[] {
 
 /**
  * Rewrites the damaged segments of a history.
- * @param borrowed events from an earlier copy, which `holes` does not include
+ * @param borrowed lost events that were recovered from an earlier copy of the history, such as a backup. `holes` lists
+ * only what is still missing after that
  * @returns all segments that are now in use
  */
 export function* withoutDamage(
@@ -147,8 +152,8 @@ function* rewriteDamaged(
   yield* readBlocks(info, (block) => blocks.push(block));
   const added = new Events(info.after);
   for (const run of borrowed) if (run.position > info.after && run.position <= info.through) added.add(run);
-  // `added` also has index blocks for the events recovered from the earlier copy. Use an index block only if the
-  // damaged segment has lost its own.
+  // Besides the recovered events, `added` has their entries for the indexes of edits, reactions and replies
+  // (target-index.ts). Use such an index block only if the damaged segment's own block for that index is lost.
   const rooms = new Set(borrowed.map(({ room }) => room));
   const survived = new Set(blocks.map(({ room }) => room));
   for (const block of added.blocks()) if (rooms.has(block.room) || !survived.has(block.room)) blocks.push(block);

@@ -13,8 +13,9 @@ import { hashOf, inOrder, keepSegment, Segment, type SegmentInfo } from './segme
 import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
 
 /**
- * Edits are no longer merged into a segment that has reached this size. A segment must fit in memory, and one member
- * could otherwise make it grow without limit by editing old messages.
+ * An erasure normally moves a message's edited text into the segment that holds the message, but not once that segment
+ * has this size. A segment must fit in memory, and one member could otherwise make it grow without limit by editing
+ * old messages.
  */
 export const MAX_GROWN_BYTES = 64 * 1024 * 1024;
 
@@ -59,9 +60,10 @@ export function* rewrite(
 }
 
 /**
- * Chooses which recent segments a partial checkpoint (one taken before a segment is full) merges. Returns the start of
- * the first segment after `since` that has no more events than all later ones together. As a result, n events occupy at
- * most log₂ n files, and an erasure usually rewrites only the newest, smallest ones.
+ * Chooses which recent segments to merge at a checkpoint that is taken before the current segment is full. The merge
+ * starts at the first segment after position `since` that has no more events than all later segments together; its
+ * starting position is returned. As a result, n events occupy at most log₂ n files, and an erasure usually rewrites
+ * only the newest, smallest files.
  */
 export function startOfMerge({ segments }: History, since: number, end: number): number {
   return segments.find(({ after, through }) => after >= since && through - after <= end - through)?.after ?? end;
@@ -109,7 +111,10 @@ function* touchedBy(
   if (erasure.hasAuthors) return new Set(segments);
   const touched = yield* withReplacedTexts(erasure, history, segments);
   const firstWith = (position: number) => lowest(segments.length, (at) => (segments[at]?.through ?? 0) >= position);
-  /** Hashed keys to look for in each segment: those of deleted uploads, and of the indexes of events about deleted messages. */
+  /**
+   * The hashes of the keys to look up in each segment's directory: the keys of deleted uploads, and of the indexes that
+   * list the edits and reactions of deleted messages.
+   */
   const keys = new Set<number>();
   let oldest = segments.length;
   for (const { room, index, position } of erasure.messages) {
@@ -138,7 +143,10 @@ function* touchedBy(
   return touched;
 }
 
-/** The segments that hold an edited message, one of its edits, or a replaced topic; and those that are too damaged to tell. */
+/**
+ * Finds the segments that may hold outdated text: an edited message, any of its edits, or a replaced room topic.
+ * Segments that are too damaged to check are included.
+ */
 function* withReplacedTexts(
   erasure: Erasure,
   history: History,
@@ -162,7 +170,7 @@ function* withReplacedTexts(
     for (const info of later.toReversed()) {
       const first = yield* unlessDamaged(firstPosition(history, info, key, isWanted));
       if (first !== 0) found.add(info);
-      // Stop at the previous topic. The topics before it were already erased when it was set.
+      // Stop searching at the room's previous topic. Still older topics were erased when that topic was set.
       if (first && first < position && isTopic) break;
     }
   }

@@ -17,8 +17,9 @@ import { Events, openSegment, type RoomPart, type Segment, type SegmentInfo } fr
 /** The maximum number of entries in each of the caches `located` and `fragments`. */
 const MAX_CACHED = 1024;
 /**
- * A room's blocks from one chunk are cached only up to this total size. Larger ones gain little from the cache, since
- * they fill much of the chunk that is read, and reading them must count against the reader's budget.
+ * The blocks that a room has in one chunk of a segment are cached only if they total at most this many bytes. Caching
+ * larger ones saves little, because they make up much of the chunk that has to be read, and it would let readers avoid
+ * their rate limit.
  */
 const MAX_FRAGMENT_BYTES = 2048;
 
@@ -28,8 +29,8 @@ export class History {
   /** A cache of which segments hold a room or index, by the hash of its key. It is valid for one list of segments. */
   private located = { segments: [] as readonly SegmentInfo[], byHash: new Map<number, readonly SegmentInfo[]>() };
   /**
-   * A cache of recently read small blocks. Without it, each page of a quiet room or a slow thread would read many files
-   * for a few bytes each.
+   * A cache of recently read small blocks of events. Without it, reading one page of a quiet room or a long-running
+   * thread would read many files for a few bytes each.
    */
   private readonly fragments = new CountingMap<string, readonly Block[]>();
   /** Events in memory: the batches waiting to be written as segments, and last the batch that receives new events. */

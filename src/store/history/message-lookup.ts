@@ -40,8 +40,8 @@ export function* firstMessage({ room, messages, floor }: RoomSpan, history: Hist
 }
 
 /**
- * The position of a message. Undefined if it is not yet posted or has expired, except that `floor.index` (the last expired
- * message) gives `floor.position`.
+ * The log position of the room's message number `index`. Undefined if that message is not yet posted or has expired.
+ * The last expired message (`floor.index`) is an exception, and gives `floor.position`.
  */
 export function* positionOf({ room, floor }: RoomSpan, history: History, index: number): Work<number | undefined> {
   if (index <= floor.index) return index === floor.index ? floor.position : undefined;

@@ -25,8 +25,8 @@ import {
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHER_EVENTS_PER_MESSAGE = 3;
 /**
- * A page decodes at most this many bytes of blocks that contain no message, and then skips such blocks. A response
- * could not hold more of them anyway.
+ * While reading one page of a room, at most this many bytes of blocks without any message (only joins, leaves and the
+ * like) are decoded. Further such blocks are skipped, because the response could not hold their events anyway.
  */
 export const MAX_OTHER_BYTES = 1024 * 1024;
 /** The maximum number of later events (such as reactions to its messages) returned with a page. */
@@ -101,8 +101,8 @@ export function* blocksTo(history: History, room: string, index: number): Work<r
       const found = blocks.findIndex((block) => block.messagesBefore < index && block.messages >= index);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
-      // If the room has blocks here, the message has expired. Otherwise this was another room with the same hash, so keep
-      // looking.
+      // If the room has blocks in this segment, the message has expired. If it has none, the directory entry belonged
+      // to another room with the same hash, so keep looking.
       if (blocks.length > 0) return [];
     }
   }
@@ -135,7 +135,10 @@ function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] 
 
 // ---- A page of a room ----------------------------------------------------------------------------------------------
 
-/** A room's messages and the other events between them. If those events are many, an `omitted` event replaces the older ones. */
+/**
+ * A page of a room's history: its messages, and the other events (such as joins) between them. If there are too many
+ * other events, one `omitted` event replaces the older ones.
+ */
 export interface Page {
   readonly runs: readonly EventRun[];
   /** Whether there are earlier events than this page. */
@@ -166,18 +169,23 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor }
     if (from < to) found.push(sliceRun(run, from, to));
     more ||= kept < Math.min(from, texts.count);
   }
-  // Limit events that refer to a message separately from the others, so that many reactions cannot push out a topic change.
+  // Limit reactions and other events that refer to a message separately from the remaining events, so that many
+  // reactions cannot push a topic change out of the page.
   const max = OTHER_EVENTS_PER_MESSAGE * limit;
   const withFewUntargeted = thinned(found, max, ({ target }) => !target);
   return { runs: thinned(withFewUntargeted, max, ({ target }) => !!target), more };
 }
 
-/** Keeps all messages and only the latest other events. @param counts selects the events to limit; the rest are kept */
+/**
+ * Drops all but the latest `max` events that are not messages. All messages are kept.
+ * @param counts selects the events that the limit applies to; any others are kept
+ */
 export function thinned(runs: readonly EventRun[], max: number, counts = (_: EventRun) => true): readonly EventRun[] {
   const others = runs.filter((run) => !isMessage(run) && run.kind !== 'omitted' && counts(run));
   if (others.length <= max) return runs;
   const dropped = new Set([...others.slice(0, others.length - max), ...runs.filter(({ kind }) => kind === 'omitted')]);
-  // Only events without a target message need an `omitted` marker. The others are loaded together with their target.
+  // Add an `omitted` marker only if a dropped event refers to no message. An event that does, such as a reaction, is
+  // loaded with its message anyway.
   const last = runs.findLast((run) => dropped.has(run) && !run.target);
   return runs.filter((run) => run === last || !dropped.has(run)).map((run) => (run === last ? gapAt(run) : run));
 }
@@ -226,7 +234,10 @@ export interface PageWithLater extends Page {
   readonly later: readonly EventRun[];
 }
 
-/** Reads a page with the edits, reactions and replies to its messages. Drops its oldest messages to stay within `MAX_LATER`. */
+/**
+ * Reads a page of a room, together with the edits, reactions and replies to its messages. If there are more than
+ * `MAX_LATER` of those, the page's oldest messages are left for the next page.
+ */
 export function* readPageWithLater(history: History, query: PageQuery): Work<PageWithLater> {
   const page = yield* readPage(history, query);
   const messages = page.runs.filter(isMessage);
@@ -277,9 +288,10 @@ export function* editedMessage(history: History, room: string, index: number): W
 }
 
 /**
- * Reads the wanted events in the index `key`, at positions in (after, through]: the latest edit of each message, whatever follows
- * it, and the latest reactions and replies within the index's size limits. A message that may have lost events to those limits
- * or to a damaged file gets an `incomplete` event.
+ * Reads events from one index of edits, reactions and replies (target-index.ts), at positions in (after, through]. The
+ * result always has the latest edit of each wanted message. It has only as many of the latest reactions and replies as
+ * the index's size limits allow. A message whose events may be missing, because of those limits or a damaged file,
+ * gets an `incomplete` event.
  */
 export function* readIndex(
   history: History,
@@ -356,8 +368,9 @@ export interface Missed {
 }
 
 /**
- * Reads a page of the events that a session missed after a position. It reads a few blocks per room, and merges them up to the
- * position that all rooms have reached. Lost messages are skipped; the session sees the gap and queries that page.
+ * Reads a page of the events that a session missed after a position. It reads a few blocks of each room, and merges
+ * them up to the position to which all rooms have been read. Messages lost to disk damage are skipped; the client
+ * notices the gap in the message numbers and requests that part of the history.
  * @param intervals the session's room memberships when the read begins
  */
 export function* readMissed(
@@ -381,7 +394,7 @@ export function* readMissed(
   return { events, through: events.length < reached.length ? (events.at(-1) as ChatEvent).position : through };
 }
 
-/** Reads an interval's events from its start, until the page is full or the block limit is reached. */
+/** Reads one room's events in a range of positions, oldest first, until the page is full or `max` blocks have been read. */
 function* readUp(history: History, { room, from, to }: Interval, max: number, page: PageSize): Work<Missed> {
   const hash = hashOf(room);
   const events: ChatEvent[] = [];
@@ -408,7 +421,8 @@ function* readUp(history: History, { room, from, to }: Interval, max: number, pa
           isFull = blocks >= max || events.length >= page.events || bytes >= page.bytes;
         }
       }
-      // The room was found, so the remaining parts belong to other rooms with the same hash.
+      // The room has been found in this segment, so any further matches in the directory are other rooms with the same
+      // hash.
       if (isHere) break;
     }
   }

@@ -79,8 +79,8 @@ export interface RoomPart {
   /** The position of a chunk's first event. For chunk 0 this is only a lower bound. */
   startOf(chunk: number): number;
   /**
-   * For an index of edits, reactions and replies: which messages a chunk refers to, if that is known without reading
-   * it.
+   * Only for an index of edits, reactions and replies: returns the messages that the events in a chunk refer to, or
+   * undefined if that is not known without reading the chunk.
    */
   targetsIn?(chunk: number): Targets | undefined;
   /** Reads the room's blocks in a chunk, in order. @throws HistoryError */
@@ -94,8 +94,9 @@ export function hashOf(room: string): number {
 // ---- Reading -------------------------------------------------------------------------------------------------------
 
 /**
- * Remembers which messages the large chunks of target indexes refer to, so that readers can skip them. It is filled when a chunk
- * is written or first read, and holds no text.
+ * Remembers, for each large chunk of an index of edits, reactions and replies (target-index.ts), which messages its
+ * events refer to. Readers can then skip the chunks that do not concern their messages. An entry is added when a chunk
+ * is written or first read. The cache holds no message text.
  */
 class TargetCache {
   private readonly known = new Map<string, Targets>();
@@ -120,7 +121,10 @@ export class Segment {
   private readonly rooms: Uint32Array;
   private readonly table: Uint32Array;
 
-  /** @param directory the last chunk of the file @throws HistoryError */
+  /**
+   * @param directory the last chunk of the file, which is its table of contents
+   * @throws HistoryError
+   */
   constructor(
     readonly info: SegmentInfo,
     directory: Uint8Array,
@@ -173,7 +177,8 @@ export class Segment {
   *loadTargets(): Work<void> {
     for (let chunk = 0; chunk < this.chunks; chunk += 1) {
       const lastRoom = (this.startOf(chunk + 1) - 1) >>> 1;
-      // The directory does not store keys, but an index can be told from a room because its message count is 0.
+      // Read only the large chunks that end with an index of edits, reactions and replies. The directory stores no
+      // keys, but such an index differs from a room in having a message count of 0.
       if (this.lengthOf(chunk) >= BLOCK_BYTES && messagesAt(this.rooms, ROOM_WORDS * lastRoom) === 0)
         this.targets.add(chunk, yield* this.readChunks(chunk, 1));
     }

@@ -42,7 +42,7 @@ export function roomOfIndex(key: string): string {
   return key.split(SEPARATOR)[0] as string;
 }
 
-/** The messages that a bit mask selects in the index with this key. */
+/** Converts a bit mask to message numbers. Each bit stands for one message in the range that the index with this key covers. */
 export function messagesIn(key: string, mask: bigint): readonly number[] {
   const first = INDEXED_MESSAGES * Number(key.split(SEPARATOR)[1]);
   return Array.from({ length: INDEXED_MESSAGES }, (_, at) => first + at).filter((one) => one > 0 && mask & maskOf(one));
@@ -57,7 +57,10 @@ export function isTargetIndex(key: string): boolean {
   return isIndex(key) && !key.includes(`${SEPARATOR}t`);
 }
 
-/** Two sets of messages in the range of one index, as bit masks: the targets of edits, and the targets of other events. */
+/**
+ * Two sets of messages, as bit masks over the range of messages that one index covers: the messages that are edited,
+ * and those that have other events, such as reactions or replies.
+ */
 export interface Targets {
   readonly edits: bigint;
   readonly others: bigint;
@@ -89,12 +92,18 @@ export function gapAt(place: EventPlace): EventRun {
   return { ...place, ...NOTICE, kind: place.target ? 'incomplete' : 'omitted' };
 }
 
-/** Whether an event is also in the list of a thread, so that leaving it out of an index loses nothing. */
+/**
+ * Whether an event is also stored in its thread's list of replies, so that dropping it from the index of edits,
+ * reactions and replies loses nothing.
+ */
 export function isInThreadList(run: EventRun): boolean {
   return run.kind === 'reply';
 }
 
-/** Marks each message whose reactions are in `dropped` with one `incomplete` event, so that readers are told. */
+/**
+ * Creates one `incomplete` event for each message that has reactions in `dropped`, to tell readers that some of its
+ * reactions are missing.
+ */
 export function gapsFor(dropped: readonly EventRun[]): readonly EventRun[] {
   return [...new Map(dropped.filter((run) => !isInThreadList(run)).map((run) => [run.target, run])).values()].map(
     gapAt,
@@ -107,8 +116,8 @@ export class TargetIndex {
   /** The latest edit of each message. Edits are exempt from the limits, so they are never evicted. */
   private readonly edits = new Map<number | undefined, EventRun>();
   /**
-   * For each message that has had events evicted by the limits, one of those events, from which its `incomplete` marker
-   * is made.
+   * For each message that has lost events to the index's size limits, one of the evicted events. The message's
+   * `incomplete` marker is built from it.
    */
   private readonly evicted = new Map<number | undefined, EventRun>();
 
@@ -143,7 +152,10 @@ export function asReply(run: EventRun): EventRun {
   return { ...run, kind: 'reply', index: 0, target: root, texts: Texts.of(['']), details };
 }
 
-/** Applies the latest edits to the messages in `runs`. @param later the events that target them, ordered by position */
+/**
+ * Applies the latest edits to the messages in `runs`.
+ * @param later the events that refer to these messages, ordered by position
+ */
 export function withEdits(runs: readonly EventRun[], later: readonly EventRun[]): readonly EventRun[] {
   const edits = new Map(later.filter(({ kind }) => kind === 'edit').map((edit) => [edit.target, edit]));
   if (edits.size === 0) return runs;

@@ -19,7 +19,8 @@ import { hashOf } from './segment';
 import { INDEXED_MESSAGES, indexKey, threadKey } from './target-index';
 
 /**
- * The access to one room's history that reading a thread needs, with the room's current retention floor and deletions.
+ * Everything needed to read the threads of one room: its history, how far its messages have expired, and a filter for
+ * deleted content.
  */
 export interface RoomView extends Pick<PageQuery, 'room' | 'floor'> {
   /** The index of the last message that has expired under the retention limit. */
@@ -39,7 +40,10 @@ interface Span {
 
 const COUNTED: Span = { position: Number.POSITIVE_INFINITY, isForward: false, limit: MAX_COUNTED_REPLIES };
 
-/** The segments that may have replies to message `index`, or to other messages that the same target index covers. */
+/**
+ * The segments that may hold replies to message `index`. Replies are indexed by ranges of messages, so the result may
+ * include segments that only have replies to nearby messages.
+ */
 function* sourcesOf({ history, room }: RoomView, index: number, after: number): Work<History['sources']> {
   const key = indexKey(room, index);
   const hash = hashOf(key);
@@ -50,7 +54,7 @@ function* sourcesOf({ history, room }: RoomView, index: number, after: number): 
   return found;
 }
 
-/** Lists the `reply` events of a thread, the nearest first. */
+/** Lists the `reply` events of a thread, starting with the one nearest to the requested position. */
 function* listReplies(
   { history, room, shown }: RoomView,
   sources: History['sources'],
@@ -140,7 +144,10 @@ interface ThreadPage {
   readonly hasPrevious: boolean;
 }
 
-/** Reads replies in the thread of message `index`: the first after `after`, or else the last before `before` (0: the end). */
+/**
+ * Reads a page of replies in the thread of message `index`. If `after` is set, these are the first replies after that
+ * message. Otherwise they are the last replies before message `before`, or the newest replies if `before` is 0.
+ */
 export function* readThread(
   view: RoomView,
   { index, before, after, limit }: Readonly<Record<'index' | 'before' | 'after' | 'limit', number>>,

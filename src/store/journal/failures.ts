@@ -10,7 +10,8 @@ const PATH_ERRORS = ['EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ELOOP', 'EEXIST', 'E
 
 /**
  * Wraps a file system error in a `StorageError`. A `StorageError` or `InvariantError` is returned unchanged.
- * @param code by default derived from the system error. Pass `failed` after a failed write: the server must stop sending
+ * @param code the error code, by default derived from the system error. Pass `failed` after a failed write, because
+ * the server must then stop without sending any more messages
  */
 export function systemFailure(path: string, what: string, cause: unknown, code?: StorageErrorCode): Error {
   if (cause instanceof StorageError || cause instanceof InvariantError) return cause;

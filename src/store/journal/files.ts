@@ -2,8 +2,8 @@
  * Immutable files on a disk: segments, snapshots and their parts. A file is a sequence of chunks, each `CRC-32 u32 · content`,
  * followed by the length of the last chunk as u32. The checksums also cover the file's kind and number. The file name is that
  * number and the first half of the SHA-256 of the whole file. A file gets its name only once it is complete and durable. Until
- * then it is called `new-…`, or `<name>.part` while it is received from a peer. Only a segment that is damaged at its source is
- * kept without matching its name.
+ * then it is called `new-…`, or `<name>.part` while it is received from a peer. A file's content always matches the
+ * hash in its name when it is stored, except for a segment that was already damaged where it was copied from.
  */
 
 import { createHash, type Hash } from 'node:crypto';
@@ -184,7 +184,8 @@ export class KeptFiles {
     if (!received) return false;
     const combined = own ? combine(own, received, sumOf(name), offsetsIn) : received;
     const isWhole = isContentOf(name, combined);
-    // A whole file is written even if the bytes are the same, because this disk's copy may be too long or have a bad sector.
+    // If the combined content is intact, write it even if it equals what was read from this disk, because the file on
+    // disk may be too long or have a bad sector.
     if (isWhole || !own?.equals(combined)) await this.replace(name, combined);
     return isWhole;
   }
@@ -221,8 +222,8 @@ export class KeptFiles {
 
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void> {
     return this.writing(async () => {
-      // Wait for running repairs. One that finished after the removal would recreate its file, with messages that were
-      // erased.
+      // Wait for the running repairs of damaged files. A repair that finished after the removal would recreate its
+      // file, and bring erased messages back.
       await Promise.allSettled(this.repairs);
       for (const path of (await this.disk.list(kind)).map((name) => `${kind}/${name}`)) {
         const name = path.endsWith(PART) ? path.slice(0, -PART.length) : path;
@@ -328,8 +329,9 @@ function falseIfDamaged(error: unknown): false {
 }
 
 /**
- * The CRC seed for a file's chunks. It is derived from the folder and number in the name, so a misnamed file fails its checks.
- * The number of a part is left out, so that its copies have the same bytes.
+ * The initial CRC value for a file's chunks. It is derived from the folder and the number in the file's name, so a
+ * misnamed file fails its checks. For a part of a snapshot, the number is left out: it only says which copy this is,
+ * and all copies must have the same bytes.
  */
 function sumOf(name: string): number {
   return crc32(kindOf(name) === 'parts' ? 'parts' : name.replace(/-.*/, ''));

@@ -102,7 +102,7 @@ export async function writeNote(disk: Disk, note: Note, text?: string): Promise<
   await disk.syncFolder('');
 }
 
-/** The content of owner.json, or undefined if it is missing or unusable. @throws never */
+/** The content of owner.json, or undefined if that file is missing or unusable. Never throws. */
 export async function ownerOf(disk: Disk): Promise<FolderOwner | undefined> {
   return readOwner(disk, '').catch(() => undefined);
 }

@@ -4,10 +4,12 @@
  *   frame   seed u32 · CRC-32 u32 · number u48 · length of the metadata u32 · length of the values u32 · metadata · values
  *   value   round f64 · counter of the ballot f64 · its server u16 · length u32 · bytes
  *
- * The metadata (a JSON array) is the complete state at the time of the write. The first value is a marker, not a vote: its
- * round is -1, and its counter is one above the highest round ever written. Frames of 0.4.0 lack it. Numbers are big-endian.
+ * The metadata (a JSON array) is the complete Paxos state at the time of the write. The first value is a marker, not a
+ * vote: its round is -1, and its counter is one above the highest round ever written. Frames written by Synod 0.4.0
+ * lack this marker. Numbers are big-endian.
  *
- * Frames are found by searching for the seed. It is random, so that nobody can post a text that looks like a frame.
+ * The seed is a random number with which every frame of a journal begins, and frames are found by searching for it. It
+ * is random so that nobody can post a text that looks like a frame.
  */
 import { crc32 } from 'node:zlib';
 import { count, fromRow, listOf, type Of, optional, record, text, toRow } from '../../lib/schema';
@@ -41,7 +43,8 @@ const Metadata = record({
 export type Metadata = Of<typeof Metadata>;
 
 /**
- * The values needed to find and verify the frames of one journal file: their common seed, and the initial CRC value.
+ * The values needed to find and verify the frames (records) of one journal file: the random prefix, or seed, with which
+ * they all begin, and the initial CRC value.
  */
 export interface FileKey {
   readonly seed: Buffer;
@@ -64,7 +67,10 @@ export function lengthOf(buffers: readonly Uint8Array[]): number {
   return buffers.reduce((sum, buffer) => sum + buffer.length, 0);
 }
 
-/** Encodes the values of a frame as a list of buffers, so that none is copied. @param end one above the highest round written */
+/**
+ * Encodes the Paxos values of one journal write. The result is a list of buffers, so that no value has to be copied.
+ * @param end one above the highest round that was ever written to the journal
+ */
 export function encodeValues(accepted: readonly AcceptedValue[], end: Round): Uint8Array[] {
   const mark = { round: END_OF_LOG, ballot: { counter: end, server: 0 }, value: new Uint8Array(0) };
   return [headOf(mark), ...accepted.flatMap((value) => [headOf(value), value.value])];
@@ -108,8 +114,8 @@ export function encodeFrame(
 /** The intact frames in the content of a file. They are found by searching for the seed, their common prefix. */
 export function framesIn(bytes: Buffer, key: FileKey): readonly Frame[] {
   const frames: Frame[] = [];
-  // A seed of zeros comes from an unwritten or unreadable sector. Reject it, because anybody could forge frames with
-  // that seed.
+  // The seed is the prefix that identifies frames. If it is all zeros, it comes from an unwritten or unreadable sector.
+  // Reject it, because anybody could post a text that looks like a frame with that seed.
   if (key.seed.every((byte) => byte === 0)) return frames;
   for (let at = bytes.indexOf(key.seed); at !== -1; ) {
     const frame = frameAt(bytes, at, key);
@@ -132,7 +138,10 @@ export function metadataOf({ bytes, at, valuesAt }: Frame): Metadata {
   return fromRow(Metadata, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');
 }
 
-/** One above the highest round that was written up to and including this frame; undefined for a frame of 0.4.0. */
+/**
+ * One above the highest round that was written up to and including this frame. Undefined if Synod 0.4.0 wrote the
+ * frame, because that version did not record it.
+ */
 export function logEndOf({ bytes, valuesAt, end }: Frame): Round | undefined {
   return valuesAt < end && bytes.readDoubleBE(valuesAt) === END_OF_LOG ? bytes.readDoubleBE(valuesAt + 8) : undefined;
 }

@@ -5,8 +5,9 @@
  * checksums cover the file name and the server's identity, so frames from an earlier use are invalid. An erasure deletes all old
  * files (`rewrite`).
  *
- * An unreadable frame at the end is a torn write that was never acknowledged. But if a later frame is readable, or the last-write
- * marker (last-write-marker.ts) includes the frame, the journal is damaged. lost-frames.ts says when it can still be used.
+ * An unreadable frame at the end is normally a torn write that was never acknowledged. But the journal is damaged if a
+ * later frame is readable, or if the last-write marker (last-write-marker.ts) says that the unreadable frame was
+ * durable. lost-frames.ts decides whether a damaged journal can still be used.
  */
 import { crc32 } from 'node:zlib';
 import { invariant } from '../../lib/assert';
@@ -45,7 +46,7 @@ export interface StorageOptions {
   readonly place: string;
   /** The target size of a journal file. A larger write gets a file of its own. */
   readonly journalFileBytes: number;
-  /** Returns unpredictable bytes, for the seed of the journal's frames. */
+  /** Returns unpredictable bytes. They become the seed, the prefix by which the journal's frames are recognized. */
   randomBytes(length: number): Uint8Array;
 }
 
@@ -68,7 +69,7 @@ interface Part extends FileKey {
 interface FoundPart {
   readonly part: Part;
   readonly frames: readonly Frame[];
-  /** Whether a sector after the last readable frame is unreadable. It might contain a later frame. */
+  /** Whether the file has a bad sector after its last readable frame. Such a sector might contain a later frame. */
   readonly mayHideMore: boolean;
 }
 
@@ -336,8 +337,8 @@ export class Journal {
   }
 
   /**
-   * Whether a committed round is missing. The damaged frames may hold the last remains of that round, so the journal is
-   * not rewritten until the round has been fetched from a peer.
+   * Whether disk damage has destroyed a committed round. The journal is not rewritten until that round has been fetched
+   * from a peer, because the damaged frames may be all that is left of it.
    */
   private get hasGaps(): boolean {
     const { first, state } = this.metadata;
@@ -388,8 +389,8 @@ export class Journal {
   }
 
   private keyOf(name: string, seed: Buffer): FileKey {
-    // The prefix 'journal' makes the checksums differ from those of 0.3.0, so that a journal in that old format is
-    // rejected even if its folder has lost owner.json.
+    // The prefix 'journal' makes the checksums differ from those that Synod 0.3.0 wrote. A journal in that old format
+    // is thus rejected even if its folder has lost owner.json, which records the format.
     return { seed, sum: crc32(seed, crc32(`journal ${JSON.stringify(this.options.identity)} ${name}`)) };
   }
 }

@@ -7,7 +7,8 @@
  *
  *   number u48 · CRC-32 u32 · the seed of the frames u32
  *
- * It is written to two slots alternately, so that one slot is always intact. The checksums of the frames verify the seed.
+ * The marker is written to two slots alternately, so that one slot is always intact. The seed (see frames.ts) needs no
+ * checksum here, because the checksums of the journal's frames cover it.
  */
 import { crc32 } from 'node:zlib';
 import { type Disk, type DiskFile, readAround, unlessMissing, using } from './disk';
@@ -28,7 +29,8 @@ export class LastWriteMarker {
     /** The index of the slot that was written last, and so holds `number`. */
     private slot: number,
     /**
-     * The seed of the journal's frames. Undefined before the journal's first write, and in a marker that 0.4.0 wrote.
+     * A copy of the random prefix with which all frames of the journal begin. Undefined before the journal's first
+     * write, and if Synod 0.4.0 wrote the marker.
      */
     public seed?: Buffer,
   ) {}
@@ -41,7 +43,11 @@ export class LastWriteMarker {
     return lastWriteMarker;
   }
 
-  /** @returns undefined if the marker file is missing or damaged @throws system errors */
+  /**
+   * Opens the marker file.
+   * @returns undefined if the file is missing or damaged
+   * @throws system errors
+   */
   static async open(disk: Disk): Promise<LastWriteMarker | undefined> {
     const file = await unlessMissing(disk.open(LAST_WRITE_MARKER, false));
     if (!file) return undefined;

@@ -107,7 +107,8 @@ export async function permitBootstrap(folder: string): Promise<void> {
   if (!(await isFree(folder))) return;
   try {
     makeFolder(folder, BY_UMASK);
-    // Several processes may do this at once, so the file is not created exclusively, as `writeNote` would.
+    // Do not use `writeNote`: it creates the file exclusively, which would fail when several processes write the permit
+    // at once.
     const text = 'This server may bootstrap a new cluster. It then deletes this file.\n';
     fs.writeFileSync(path.join(folder, PERMIT), text, { flush: true });
     await syncDirectory(folder);

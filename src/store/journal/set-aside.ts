@@ -1,8 +1,9 @@
 /**
  * Moves damaged data into a quarantine folder (`damaged`), where an operator can inspect it. The next erasure of
- * deleted messages removes that folder, because it may contain them. If the data may be the last copy of something, the
- * caller first records a `lastCopyDiskEvent`, so that erasures keep the folder until an admin has acknowledged the disk
- * event.
+ * deleted messages removes that folder, because it may contain those messages.
+ *
+ * The damaged files may be the only remaining copy of some messages. In that case the caller first records a disk
+ * event (`lastCopyDiskEvent`), and erasures keep the folder until an admin has acknowledged that event.
  */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
@@ -15,9 +16,10 @@ import { StorageError } from './storage';
 const MAX_ASIDE = 5;
 
 /**
- * Moves the journal and snapshots aside, so that the server restarts without Paxos state. The history stays, because its files
- * can be verified against their names, unless `history` is true: then it differs from the cluster's and moves too. The new folder
- * is itself a valid data folder.
+ * Moves the journal and the snapshots to a quarantine folder, so that the server restarts without Paxos state. The
+ * quarantine folder is itself a valid data folder.
+ * @param history true to move the history too, because it differs from the cluster's. Otherwise the history stays,
+ * since each of its files can be verified against the hash in its name
  * @returns the new folder, relative to the data folder
  * @throws StorageError
  */
@@ -57,8 +59,9 @@ export async function moveAside(
 }
 
 /**
- * Deletes the quarantine folders, which may hold deleted content. Keeps those that the purge with the ID `mark` has already
- * cleaned. @throws system errors
+ * Deletes the quarantine folders, because they may hold deleted content. A folder is kept if it had already completed
+ * the erasure with the ID `mark` when it was set aside.
+ * @throws system errors
  */
 export async function eraseAside(disk: Disk, mark: string): Promise<void> {
   for (const name of (await disk.list('')).filter(isAside)) {

@@ -27,7 +27,10 @@ export interface KeptFile {
   readonly bytes: number;
 }
 
-/** The number in a file's name: a snapshot's round, the event position after which a segment begins, or a part's copy. */
+/**
+ * The number in a file's name. For a snapshot it is the round, for a history segment the event position after which the
+ * segment begins, and for a part of a snapshot the number of the copy.
+ */
 export function numberOf(name: string): number {
   return Number.parseInt(name.slice(name.indexOf('/') + 1), 10);
 }
@@ -51,7 +54,8 @@ export type Note = 'erased' | 'founding-permit' | 'scrubbed' | 'incidents';
 export interface Storage {
   /**
    * Reads the journal. Returns undefined if nothing was ever written: the server is new, or has lost its data. Call this once,
-   * before the first write. If the journal is damaged but no undecided vote is lost, committed rounds may be missing.
+   * before the first write. A damaged journal is still loaded if it has lost only committed rounds, which the result
+   * then lacks.
    * @throws StorageError `corrupt`
    */
   load(): Promise<StoredState | undefined>;
@@ -128,7 +132,8 @@ export interface Storage {
   receive(name: string, offset: number, range: Uint8Array): Promise<void>;
   /**
    * Verifies the hash of a fully received file, or of one that already exists, and makes it durable under its final name.
-   * @param offsetsIn if given, the intact chunks of a damaged copy that was received are added to this disk's copy
+   * @param offsetsIn locates the file's chunks. If it is given and the received copy is damaged, that copy's intact
+   * chunks are used to repair the copy on this disk
    * @returns false if the content does not match the name; the received data is then deleted. An existing damaged file is kept
    * until an intact copy replaces it, because most of it may still be readable
    */

@@ -14,7 +14,10 @@ const EMPTY_PAGE_CRC = crc32(Buffer.alloc(PAGE_BYTES));
 
 export class FileChecksum {
   private sum = 0;
-  /** The pages that the sum leaves out, because a checkpoint is writing them. SQLite writes page 1 when it creates the file. */
+  /**
+   * The database pages that are left out of the checksum, because an SQLite checkpoint is writing them. Initially this
+   * is page 1, which SQLite writes when it creates the file.
+   */
   private pending = [1];
   /** How many pages `verify` has read, and their sum. */
   private readonly verified = { pages: 0, sum: 0 };
@@ -33,7 +36,11 @@ export class FileChecksum {
     return statSync(`${this.file}-wal`).size;
   }
 
-  /** Reads the next `maxBytes` of the file. @returns whether that was its end @throws at the end, if the file is damaged */
+  /**
+   * Reads the next `maxBytes` of the database file, as one step in comparing it with its checksum.
+   * @returns whether the end of the file was reached
+   * @throws at the end of the file, if the checksum does not match
+   */
   verify(maxBytes: number): boolean {
     const { verified } = this;
     const left = Math.ceil(statSync(this.file).size / PAGE_BYTES) - verified.pages;

@@ -35,7 +35,7 @@ const TURN_MS = 200;
 const TRANSACTION_SIZE = 8 * 1024 * 1024;
 /** The approximate length of a message's filter tokens (see `TOKENS`), in characters. */
 const ROW_SIZE = 32;
-/** An edit counts as this many characters more than its text, because it waits in memory for the commit. */
+/** Towards `TRANSACTION_SIZE`, an edit counts as its text plus this many characters, because it is kept in memory until the commit. */
 const EDIT_SIZE = 512;
 /** FTS5 collects words in this much memory before it writes them. With its default of 1 MB, most of its work is merging. */
 const HASH_BYTES = 8 * 1024 * 1024;
@@ -73,7 +73,10 @@ const TOKENS = `concat(words, '! #', room, ' #', room, '#', message_index / ${GR
 export interface DatabaseOptions {
   /** The folder of the index file, or undefined for an in-memory index. */
   readonly folder: string | undefined;
-  /** The approximate number of characters in a full FTS5 table. Also the number of bytes that one `check` task reads. */
+  /**
+   * The approximate number of characters at which an FTS5 table is full, and a new one is started. One `check` task
+   * also reads this many bytes of the file.
+   */
   readonly partSize: number;
   /** The monotonic clock. */
   readonly nowMs: () => number;
@@ -87,7 +90,10 @@ interface Part {
   latest: number;
 }
 
-/** The outdated tokens in one FTS5 table, by the position of their edited or deleted message, and their total length. */
+/**
+ * The tokens that must be removed from one FTS5 table because their messages were edited or deleted, keyed by the
+ * message's position, and the total length of these tokens.
+ */
 interface Stale {
   readonly tokens: Map<number, string>;
   size: number;
@@ -154,7 +160,8 @@ class OpenIndex {
       this.progress =
         this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
       this.parts = this.rows<Part>('SELECT * FROM parts ORDER BY first');
-      // If the previous thread ended just after committing an erasure, the erased words are in the files until this checkpoint.
+      // Run an SQLite checkpoint now. If the previous index thread ended just after committing an erasure, the erased
+      // words are still in the files until then.
       this.checkpoint();
       if (version === 0) this.check();
     } catch (error) {
@@ -184,7 +191,8 @@ class OpenIndex {
 
   close(): void {
     for (const statement of this.statements.values()) attempt(() => statement.finalize());
-    // SQLite's own checkpoint on closing would bypass the checksum.
+    // Checkpoint explicitly before closing, because the checkpoint that SQLite runs on closing would not update the
+    // file's checksum.
     attempt(() => {
       if (this.batch) this.db.exec('ROLLBACK');
       this.checkpoint();
@@ -242,7 +250,8 @@ class OpenIndex {
     for (const part of this.parts.filter((one) => this.endOf(one) > after)) {
       this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', part.first, part.size, part.earliest, part.latest);
       this.fill(part, Math.max(part.first, after + 1));
-      // Small commits leave many B-trees in a table, and a search reads each. They are merged when the table is full.
+      // Merge a table's B-trees once the table is full. Small commits leave many B-trees, and a search has to read each
+      // of them.
       if (part !== this.parts.at(-1) && size < TRANSACTION_SIZE) this.command(part, 'optimize');
     }
     for (const edit of edits) this.edit(edit);
@@ -319,7 +328,8 @@ class OpenIndex {
   }
 
   private erase({ messages, floors, authors, replaced = [] }: StoredErasure): void {
-    // The index may not have reached these edits yet.
+    // Apply the edits that replaced these texts now, because the index may not have reached them yet and would keep the
+    // old words.
     for (const { room, index, text } of replaced) this.edit({ room, target: index, text });
     const remove = ({ position }: { readonly position: number }) => {
       this.markStale(position);

@@ -21,7 +21,11 @@ export interface Row extends Pick<ChatEvent, 'position' | 'room' | 'index' | 'au
   readonly words: string;
 }
 
-/** @returns the task's messages in position order with their edits applied, and the latest edit of each earlier message */
+/**
+ * Decodes the history blocks of an indexing task.
+ * @returns in `rows`, the messages in those blocks, in position order and with their edits applied; in `edits`, the
+ * latest edit of each message that an earlier task indexed
+ */
 export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: Row[]; edits: ChatEvent[] } {
   const { after, position: through } = task;
   const erasures = task.erasures.map((stored) => new Erasure(stored));
@@ -36,7 +40,8 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
       const { kind, position, room, target } = event;
       if (position <= after || position > through) continue;
       if (kind === 'edit') edits.set(`${target} ${room}`, event);
-      // A search finds an alert's card, which has the latest state, and not the replies that repeat its title.
+      // Do not index the replies that report an alert's changes, since they only repeat its title. A search should find
+      // the alert's card, which has the latest state.
       else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !isAlertChange(event))
         rows.push(rowOf(event));
     }

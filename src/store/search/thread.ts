@@ -15,8 +15,8 @@ const LIMITS = { maxOldGenerationSizeMb: 512 };
 /** An idle thread ends after this time, which frees 13 MB. The next task then waits about 0.2 s for a new one. */
 const IDLE_MS = 30_000;
 /**
- * After indexing this many bytes, the thread exits as soon as it has caught up, because only that frees WebAssembly's
- * memory.
+ * Once the thread has indexed this many bytes, it exits as soon as the index is up to date. Ending the thread is the
+ * only way to free the memory that SQLite (WebAssembly) has grown to.
  */
 const GROWN_BYTES = 8 * 1024 * 1024;
 

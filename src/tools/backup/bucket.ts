@@ -36,7 +36,7 @@ export function newIdentity(): Promise<string> {
 
 /**
  * Validates the secret key of a recovery file.
- * @throws ExitError, because the library's own error would quote the key
+ * @throws ExitError if the key is invalid. It replaces the age library's own error, which would quote the secret key
  */
 export async function checkIdentity({ file, identity }: Recovery): Promise<void> {
   await identityToRecipient(identity).catch(() => {
@@ -50,7 +50,7 @@ export class Bucket implements Destination {
   private readonly bucket: string;
   private readonly prefix: string;
   private readonly endpoint: string | undefined;
-  /** Where the credentials come from, for messages. */
+  /** Says where the credentials come from, for use in error messages. */
   private readonly origin: string;
 
   /**

@@ -41,8 +41,8 @@ import {
 } from './source';
 
 /**
- * If a restored cluster and its original share a backup, the restored one pauses until the original has been silent for
- * this long.
+ * If a restored cluster and the cluster that it was restored from both write to one backup, the restored cluster stops
+ * backing up until the original has written nothing for this long.
  */
 const ORIGINAL_GONE_MS = 3_600_000;
 
@@ -51,7 +51,7 @@ export interface RestorePointOptions extends CopyOptions {
   readonly owner: string | undefined;
   /** The configuration and the keys, if the destination is encrypted. */
   readonly setup: Uint8Array | undefined;
-  /** The probability with which each existing object is read back and verified in this run. */
+  /** The probability with which each object that is already in the backup is read back and verified while a restore point is added. */
   readonly checkedShare: number;
   readonly progress: Progress;
 }
@@ -73,7 +73,7 @@ export function addRestorePoint(points: RestorePoints, options: RestorePointOpti
 }
 
 interface Piece extends Rounds {
-  /** The name of the object that has these rounds. */
+  /** The name of the backup object that holds these rounds of the log. */
   readonly name: string;
   readonly bytes: number;
 }
@@ -97,8 +97,8 @@ class Upload {
     for (const [at, file] of files.entries()) {
       options.progress(`copying file ${at + 1} of ${files.length}, ${formatBytes(points.writtenBytes)} written`);
       const name = await this.putFile(file, source, others);
-      // If no server has the segment and there is a newer snapshot, the segment was probably rewritten to erase
-      // messages. Retry.
+      // If no server has an intact copy of the segment and there is a newer snapshot, the segment was probably not
+      // damaged but rewritten to erase deleted messages. Fail this attempt, so that the backup starts again.
       if (name !== file.name && (await source.latestSnapshot()).round !== first)
         throw new SourceError('replaces its files faster than the backup can copy them');
       names.push(name);
@@ -127,8 +127,8 @@ class Upload {
   }
 
   /**
-   * Returns the log pieces of the newest restore point, if it has the same snapshot and the server has applied all its
-   * rounds.
+   * Returns the stored pieces of the log that belong to the newest restore point, as candidates for reuse. The result
+   * is empty unless that restore point starts from the same snapshot, and the server has applied all of its rounds.
    */
   private async piecesAfter(snapshot: KeptFile | undefined, first: number, { logId, applied }: ServerStatus) {
     const newest = this.points.all.at(-1);
@@ -195,8 +195,8 @@ class Upload {
 }
 
 /**
- * Lists a snapshot's file, its parts and its segments, in the order for copying. Segments come last, as a server keeps
- * them longest.
+ * Lists the files to copy for a snapshot: the snapshot itself, its parts and its history segments. Segments are copied
+ * last, because a server deletes the other files sooner.
  */
 async function listedIn(snapshot: KeptFile, source: Source): Promise<readonly KeptFile[]> {
   const memory = memoryStorage();
@@ -228,7 +228,8 @@ function isQuiet(values: readonly Uint8Array[]): boolean {
 /**
  * Checks that this cluster may add to the backup. Adding makes older restore points expire, which must not destroy the
  * only copy of any messages.
- * @returns the log's generation (see `Manifest`), and the newest restore point if it belongs to this log
+ * @returns the number of logs that wrote to this backup before this cluster's log (`generation`), and the newest
+ * restore point if this log wrote it
  * @throws ExitError if the backup has messages that the log lacks, unless the cluster was deliberately restored
  */
 async function placeAmong(points: RestorePoints, tail: LogTail, owner: string | undefined) {

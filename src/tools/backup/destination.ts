@@ -22,7 +22,7 @@ export interface Listed {
 
 /** Each method throws an `ExitError` if the destination cannot be used. */
 export interface Destination {
-  /** The address, for messages. */
+  /** The destination's path or URL, for use in messages to the user. */
   readonly place: string;
   /** The key under which an object is stored. A restore point's manifest is stored under its plain name. */
   keyOf(name: string): string;

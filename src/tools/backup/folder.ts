@@ -6,8 +6,9 @@
  *   parts/                 the parts of a server's snapshot, only while a backup is being made from it
  *   points/, indexes/      the current snapshot and those of the last day (restore-points.ts)
  *
- * `backup.json` is replaced once all new files are durable and verified, and old files are removed only a day later. An
- * interrupted backup, or a copy of the folder that overlaps a run, is therefore always complete.
+ * `backup.json` is replaced once all new files are durable and verified, and old files are removed only a day later.
+ * The folder therefore holds a complete backup even if `synod backup` is interrupted, or if the folder is copied while
+ * that command runs.
  */
 
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -46,7 +47,10 @@ const NEXT_LABEL = `${LABEL}.new`;
 export const SCRATCH = 'synod-import.tmp';
 /** The folder in which an import keeps its downloads until it has succeeded. */
 export const DOWNLOADS = 'synod-downloads.tmp';
-/** The file that records which log round is being replayed. If that round crashes the backup, the next run can report it. */
+/**
+ * The file that records which log round is being replayed. If that round crashes `synod backup`, the next attempt can
+ * report which round it was.
+ */
 export const APPLYING = 'applying';
 /** The entries that a folder may have before its first backup is complete. */
 const UNFINISHED: readonly string[] = [
@@ -105,8 +109,8 @@ export async function withBackup<Result>(
 
 /** @throws StorageError if the folder is a backup or a data folder that is too old for this version */
 export async function refuseOldFolder(folder: string): Promise<void> {
-  // Only 0.5.0 and later write restore points, so a backup that has any is readable whatever format its backup.json
-  // states.
+  // Only Synod 0.5.0 and later write restore points. A backup that has any is therefore new enough to be read, whatever
+  // format its backup.json states.
   const names = existsSync(path.join(folder, RESTORE_POINTS)) ? [OWNER] : [LABEL, OWNER];
   for (const name of names) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
 }
@@ -114,7 +118,7 @@ export async function refuseOldFolder(folder: string): Promise<void> {
 export class Backup {
   /**
    * @param chosen the snapshot to read, instead of the one that backup.json names
-   * @param place where the user has the backup, if `folder` is a temporary copy
+   * @param place the backup's original location, for messages, if `folder` is a temporary copy
    */
   constructor(
     readonly folder: string,
@@ -161,7 +165,8 @@ export class Backup {
   }
 
   /**
-   * Checks that the existing backup may be overwritten. @throws ExitError if it is of another cluster, or has data `chat` lacks
+   * Checks that the existing backup may be overwritten.
+   * @throws ExitError if the backup belongs to another cluster, or has data that `chat` lacks
    */
   async protect(chat: ChatMachine, round: number): Promise<void> {
     const label = this.label();
@@ -189,14 +194,17 @@ export class Backup {
     return summaryOfLost(lostMessagesOf({ chat }, check));
   }
 
-  /** Erases deleted data, and writes a snapshot. @param round `chat` includes all rounds below this one */
+  /**
+   * Erases deleted data from the history, and writes a snapshot.
+   * @param round the first round that is not yet applied to `chat`
+   */
   async keep(chat: ChatMachine, history: History, round: number): Promise<KeptFile> {
     await this.flush(history);
     await eraseAll(this.files, chat, history);
     return keepSnapshot(this.files, chat, history.segments, round);
   }
 
-  /** Like `keep`, and makes this state the current backup. */
+  /** Writes a snapshot like `keep`, and then makes it the backup's current snapshot. */
   async commit(chat: ChatMachine, history: History, round: number): Promise<Snapshot> {
     const { folder, files } = this;
     const { snapshot, lost } = await this.check(await this.keep(chat, history, round));

@@ -48,8 +48,8 @@ class Copy {
   /** The segments already verified, so that a retry need not read them again. */
   private readonly verified = new Set<string>();
   /**
-   * The pairs of server and segment for which a fetch has failed. A segment counts as lost once every server has failed
-   * to supply it and one further attempt has failed too.
+   * The pairs of server and history segment for which a download has failed. A segment counts as lost once it has
+   * failed at every server, and then fails once more.
    */
   private readonly failed = new Set<string>();
 

@@ -29,7 +29,11 @@ export interface StoppedServer {
   readonly log: StoredState | undefined;
 }
 
-/** @param before copy only rounds below this one @throws ExitError, StorageError, RoundError; the previous backup stays valid */
+/**
+ * Backs up the data folder of a stopped server. If this fails, the previous backup stays valid.
+ * @param before only rounds below this one are included
+ * @throws ExitError, StorageError, RoundError
+ */
 export async function copyStopped(backup: Backup, server: StoppedServer, before = Infinity): Promise<Snapshot> {
   const { id, dataDir, log } = server;
   const noLog = new ExitError(EXIT.data, `${dataDir}: has no chat data yet; ${OTHER_SERVER}, or the last backup`);
@@ -59,7 +63,10 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   return backup.commit(chat, history, round);
 }
 
-/** The latest complete snapshot that the log continues from, or undefined to replay the log from round 0. */
+/**
+ * Chooses the snapshot to start from: the latest complete one after which the stored log continues. Undefined means
+ * that the log is replayed from round 0.
+ */
 async function startOf(
   { dataDir, storage }: StoppedServer,
   log: StoredState,
@@ -80,8 +87,8 @@ async function startOf(
 }
 
 /**
- * Records in a file which round is being applied, so that the next run can report it. A round may end the process without an
- * exception: it may exhaust the memory, or take so long that the process is killed.
+ * Records in a file which round is being applied, so that the next backup attempt can report a round that crashed this
+ * one. Catching exceptions is not enough: a round may exhaust the memory, or take so long that the process is killed.
  */
 function withProgressFile(
   { folder }: Backup,

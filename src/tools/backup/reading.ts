@@ -20,7 +20,8 @@ export interface ReadOptions {
   /** Ignore restore points after this time, in milliseconds since 1970. */
   readonly atMs?: number | undefined;
   /**
-   * The log IDs of the running cluster, if known. A restore point with one of them needs no check for a competing log.
+   * The log IDs of the running cluster, if known. A restore point with one of these IDs is known to be from the right
+   * cluster, so it is used even if another cluster has written to the same backup (see `refuseFork`).
    */
   readonly logIds?: readonly string[];
   readonly progress: Progress;
@@ -60,8 +61,9 @@ async function ifComplete(points: RestorePoints, point: RestorePoint): Promise<C
 }
 
 /**
- * Fails if a cluster kept writing to the backup after a restored copy of it had begun to. That happens if an old host
- * comes back, or after a restore rehearsal. Only the operator can decide which of the two is wanted.
+ * Fails if the original cluster kept writing to the backup after a cluster restored from it had started to write there
+ * too. That happens if an old host comes back, or after a restore rehearsal. Only the operator can decide which
+ * cluster's data to use.
  */
 async function refuseFork(points: RestorePoints, chosen: Chosen, newestFirst: readonly RestorePoint[]): Promise<void> {
   for (const point of newestFirst) {

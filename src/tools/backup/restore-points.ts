@@ -48,7 +48,7 @@ const Manifest = z.object({
   index: Name,
   /** The objects that hold the log after the snapshot. Empty in a full backup, whose snapshot is at `round`. */
   rounds: z.array(Name),
-  /** The length of each object in `rounds`, so that the next run can detect a truncated one. */
+  /** The length of each object in `rounds`, so that a truncated object is detected when the next restore point is added. */
   roundBytes: z.array(z.int()).optional(),
   /** The digest of the chat's state after all of `rounds` are applied. */
   digest: z.string().optional(),
@@ -62,8 +62,9 @@ export interface RestorePoint {
 }
 
 /**
- * Returns the restore points that may be deleted. One is kept if it was the newest at any time in the last day, or at a midnight
- * (UTC) in the last `keepDays`. The result changes only once an hour, because pruning has to read all remaining manifests.
+ * Returns the restore points that may be deleted. A restore point is kept if it was the newest one at any time in the
+ * last day, or at any midnight (UTC) in the last `keepDays` days. The result changes only once an hour, because each
+ * pruning has to read all remaining manifests.
  * @param points oldest first
  */
 export function expiredOf(points: readonly RestorePoint[], nowMs: number, keepDays: number): readonly RestorePoint[] {
@@ -87,8 +88,9 @@ export function objectsOf({ index, rounds, setup }: Manifest, listed: Index | un
 }
 
 /**
- * The data format of a backup of a log with this protocol version. Until the log has enabled the newest version, the previous release
- * must be able to restore the backup and to continue it.
+ * The format version in which to write a backup, given the protocol version that the cluster has enabled. Until the
+ * cluster enables the newest version, the old format is used, so that the previous release can still restore the
+ * backup and add to it.
  */
 export function backupFormatOf(version: number): number {
   return version >= PROTOCOL_VERSION ? FORMAT : OLDEST_FORMAT;
@@ -181,7 +183,10 @@ export class RestorePoints {
     return this.indexes.get(index);
   }
 
-  /** Writes an index, unless an intact copy is there. @returns its name */
+  /**
+   * Writes the list of a snapshot's files (its index), unless the backup already has an intact copy.
+   * @returns the name of the object
+   */
   async putIndex(index: Index): Promise<string> {
     const content = Buffer.from(JSON.stringify(Index.parse(index)));
     const name = nameOf(INDEXES, content);

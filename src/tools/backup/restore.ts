@@ -27,7 +27,8 @@ import { type Backup, keepSnapshot, type Progress } from './folder';
 /**
  * Fills unused data folders from a backup.
  * @param fenceAbove the fencing tokens of all future locks are greater than this
- * @returns the backup's snapshot, with the chat that the servers will start from @throws ExitError, StorageError
+ * @returns the backup's snapshot, with the chat that the servers will start from
+ * @throws ExitError, StorageError
  */
 export async function restoreBackup(backup: Backup, folders: readonly DataFolder[], fenceAbove = 0): Promise<Snapshot> {
   const snapshot = await backup.load();
@@ -53,7 +54,8 @@ export async function usageOf(dataDir: string, identity: StorageIdentity): Promi
   if (await isFree(dataDir)) return 'unused';
   let storage: Storage | undefined;
   try {
-    // Try the lock first, because `openStorage` refuses another version's folder without asking whether its server runs.
+    // Try to take the folder's lock first. `openStorage` refuses a folder of another Synod version without checking
+    // whether a server is running in it.
     await (await openFiles(dataDir, 'read')).close();
     storage = await openStorage(dataDir, identity);
     const { log, snapshot } = await loadStored(storage);
@@ -94,7 +96,8 @@ export function restoreCluster(
 }
 
 /**
- * @param snapshot the backup's snapshot, whose chat state is mutated @param files the backup's files
+ * @param snapshot the backup's snapshot, whose chat state is mutated
+ * @param files the backup's files
  * @param amend may change the chat's state; it is called after the backup's sign-in codes have been revoked
  */
 export async function restoreInto(
@@ -128,8 +131,8 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const row of chat.table(Credentials).rows()) if (row.usesLeft !== undefined) chat.revoke(row);
   chat.table(Terminals).deleteAll(chat.table(Terminals).rows());
-  // The backup's refresh tokens may be outdated. Mark the identity provider as suspect, so that its refusal of them
-  // suspends nobody.
+  // The single sign-on refresh tokens in the backup may be outdated. Mark the identity provider as suspect, so that
+  // nobody is suspended when the provider rejects those tokens.
   if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).merge({ suspectedAt: chat.monotonicTime + 1 });
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {

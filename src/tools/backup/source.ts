@@ -48,7 +48,8 @@ export interface CopyOptions {
 
 /**
  * Calls `copy` with one server after another, until it throws no `SourceError`.
- * @param copy also gets the other servers that have answered @throws ExitError
+ * @param copy makes the backup from one server. It is also given the other servers that have answered
+ * @throws ExitError
  */
 export async function fromAnyServer<Result>(
   options: CopyOptions,
@@ -84,7 +85,10 @@ export async function fromAnyServer<Result>(
   throw new ExitError(EXIT.unreachable, `no backup was made: ${[...problems.values()].sort().join(', ')}; ${advice}`);
 }
 
-/** Fails if the servers have different log IDs. Only a majority could tell which log is current: the longer may be obsolete. */
+/**
+ * Fails if the servers have different log IDs. Only a majority could tell which log is current, because even the longer
+ * log may be obsolete.
+ */
 function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
   const withLogId = statuses.filter(({ logId }) => hasLogId(logId));
   const agrees = ({ logId, differs }: ServerStatus) =>
@@ -108,7 +112,7 @@ function inOrderOfUse(
 /** A server cannot be backed up from right now. The message has no subject, as it is printed after a prefix like `server 2`. */
 export class SourceError extends Error {}
 
-/** Whether an entry is the marker of a backup. */
+/** Whether a log entry is the no-op that a backup commits to mark how far it must read. */
 export function isMarker(entry: Entry): boolean {
   return entry.type === 'unassign' && entry.session === NO_SESSION;
 }
@@ -214,7 +218,10 @@ export class Source {
     await this.sendRequest({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
     const dueMs = machine.clock.monotonicMs() + MARK_MS;
     const values: Buffer[] = [];
-    /** The round at which to give up looking for `mark`. Set at the timeout, so that rounds committed by then are still read. */
+    /**
+     * The round at which to give up looking for the backup's marker entry. It is set when the timeout expires, so that
+     * all rounds committed by then are still searched.
+     */
     let end: number | undefined;
     while (end === undefined || first + values.length < end) {
       const page = await this.valuesFrom(first + values.length);

@@ -67,13 +67,13 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const decoded = { ...decodeDetails(run.kind, run.details) };
         const { cards, alert }: CardDetails = decoded;
         const content = { ...(cards && { cards }), ...(alert && { alert }) };
-        // Export only an edit's cards. Its other details are mentions, which an import resolves again because people
-        // get new numbers.
+        // Of an edit's details, export only its cards. The remaining details are mentions, which refer to people by
+        // number. An import gives people new numbers, and so resolves the mentions again.
         const details: object = run.kind === 'edit' ? content : decoded;
         if (run.kind === 'urgency') {
           const { state, byPerson = 0 } = details as UrgencyDetails;
-          // Escalation steps refer to people by number, and are left out. For a message that still waits, export one
-          // step of its current escalation.
+          // Leave out the escalation steps of urgent messages, because they refer to people by number. If a message is
+          // still waiting to be acknowledged, export a single event of its current escalation, to record that state.
           const key = messageKey({ room: run.room, index: target });
           if (state === 'waiting' && (run.time < (waitingSince.get(key) ?? 0) || !waitingSince.delete(key))) continue;
           const nick = chat.personNumbered(byPerson)?.nick ?? run.nick;
@@ -200,7 +200,8 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(muted && { muted: muted.reason ? `${muted.by}: ${muted.reason}` : muted.by }),
       credentials: chat.everHeldBy(key).map(credentialOf),
       ...(inviter !== '' && { inviter }),
-      // Without this field, an import would derive an invitee's allowance from their inviter's present role.
+      // Always export how many people an invited person may invite. Without this field, an import would derive that
+      // number from the current role of whoever invited them.
       allowance: allowance ?? (inviter === '' || isBot({ role }) ? undefined : 'default'),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
       ...(!allowsUrgent(chat, key) && { allowUrgent: false }),
@@ -231,7 +232,10 @@ function* groupsOf(chat: ChatMachine): Iterable<WrittenRecord> {
   }
 }
 
-/** A recovery code is exported as revoked, because it may be used after the export, and must not work again after an import. */
+/**
+ * Converts a credential for the export. A recovery code is exported as revoked: it could be used up after the export is
+ * made, and must not work a second time after an import.
+ */
 function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }: Credential) {
   const spent = kind === 'recovery code' && { isRevoked: true, hash: '' };
   return { ...row, kind: kind as (typeof LASTING_KINDS)[number], ...spent, since: iso(since), lastUse: iso(lastUse) };

@@ -52,7 +52,10 @@ const time = z.iso
 const fileId = z.string().regex(/^[0-9a-f]{32}$/, 'expected 32 hexadecimal digits');
 const sha256 = z.string().regex(IDENTITY_ID, 'expected 64 hexadecimal digits');
 const pixels = count.min(1).max(65_535).optional();
-/** A name like `@bob` is refused: it would import a private conversation as a room that everybody can read. */
+/**
+ * A room's name. One that starts with `@`, as direct conversations do, is refused, because the conversation would be
+ * imported as a room that everybody can read.
+ */
 const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
 /** A list of people, each given by nick or by key. */
 const people = z.array(name).optional();
@@ -252,7 +255,11 @@ export function badInput(where: string, what: string): ExitError {
   return new ExitError(EXIT.data, `${where}: ${what}`);
 }
 
-/** @param advice is appended to the error for a value that does not fit the schema @throws ExitError */
+/**
+ * Parses JSON and validates it against a schema.
+ * @param advice text appended to the error if the value does not fit the schema
+ * @throws ExitError
+ */
 export function parse<Value>(schema: z.ZodType<Value>, json: string, where: string, advice = ''): Value {
   let value: unknown;
   try {

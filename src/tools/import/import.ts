@@ -47,7 +47,10 @@ interface Source {
 type RoomRecord = RecordOf<'message' | 'event' | 'chunk'>;
 /** A record that is sorted on disk. Pictures are included, because they can be imported only once all people exist. */
 type SortedRecord = RoomRecord | RecordOf<'photo' | 'chat'>;
-/** By room and ID, the new index and author of each message that others refer to; undefined until it is imported. */
+/**
+ * The messages that replies and events refer to, keyed by room and by ID in the input. Each value is the message's new
+ * index and author, or undefined until the message is imported.
+ */
 type Targets = Map<string, Map<number | undefined, ImportedMessage | undefined>>;
 
 /** @param input a file or pipe of JSON Lines, or the zip file or folder of a Slack export @throws ExitError, StorageError */
@@ -93,7 +96,8 @@ async function withSource<Result>(
     for (const record of slack.directory()) catalogue.add(record, input);
     // Create the chat now, because that validates --me before the downloads, which can take hours.
     const chat = new NewChat(catalogue, options);
-    // The ID of a Slack message is its time in microseconds, and its events directly follow it.
+    // Sort Slack messages by their ID, which is their time in microseconds. An event, such as a reaction, is sorted by
+    // the ID of its message, so that it comes directly after that message.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>
       (record.id ?? record.target ?? 0) / 1000;
     return use({ catalogue, chat, records: slack.records(chat), keyOf, slack, links: slack.links });
@@ -120,7 +124,8 @@ async function collect(input: string, source: Source, options: ImportOptions, so
     for (const what of lossesOf(record, options.limits))
       options.report.skipped('other', what, shown(catalogue.origin.nameOf(room)));
     for (const id of targetsOf(record)) {
-      // A record that still follows its target after sorting needs no entry. That is true of all reactions from Slack.
+      // If the record comes directly after the message that it refers to, even after sorting, that message need not be
+      // remembered in `targets`. This saves memory, and applies to all reactions from Slack.
       const isAdjacent = id === last?.id && room === last.room && key === last.key;
       if (!isAdjacent) targets.set(room, (targets.get(room) ?? new Map()).set(id, undefined));
     }
@@ -207,8 +212,8 @@ async function writeHistory(
     await backup.flush(history);
     bytes = 0;
   }
-  // A link to a later message could not be rewritten above. It must have been added by an edit at Slack, so import it
-  // as an edit.
+  // A link to a later message could not be rewritten above, because that message had no position yet. Such a link can
+  // only have been added by editing the message in Slack, so rewrite it now by importing an edit.
   for (const [{ room, nick }, part] of withSlackLinks) {
     const text = links.rewrite(part.texts.at(0), room, chat);
     const edit = { type: 'event', kind: 'edit', room, nick, time: latestMs, target: part.index, text } as const;
@@ -233,7 +238,10 @@ function roomOf({ room }: RoomRecord): string {
   return typeof room === 'string' ? room : room.toSorted().join();
 }
 
-/** The IDs of the messages that a record may refer to. A reply to a deleted reply falls back on the root, to stay in its thread. */
+/**
+ * The IDs of the messages that a record refers to, in order of preference. A reply also lists its thread's root, so
+ * that it stays in the thread if the message that it answered was deleted.
+ */
 function targetsOf(record: RecordOf<'message' | 'event'>): readonly number[] {
   const ids = [record.target, record.type === 'message' ? record.root : undefined];
   return ids.filter((id) => id !== undefined);

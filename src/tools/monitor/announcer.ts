@@ -18,13 +18,14 @@ export const CHECK_MS = 10_000;
 const FAILING_MS = 90_000;
 const WINDOW_MS = 300_000;
 /**
- * How long a health notice's checks must pass before it is resolved: for the first failure, and for each recurrence. A flapping
- * check thus keeps one notice open instead of raising many. Only the resolution is delayed, never the warning.
+ * How long a health notice's checks must pass before the notice is resolved. The first value applies to the first
+ * failure, and the longer ones to each recurrence. A flapping check thus keeps one notice open instead of raising
+ * many. Only the resolution is delayed, never the warning.
  */
 const RECOVERY_MS = [1, 4, 60, 720].map((minutes) => minutes * 60_000);
 
 export class Announcer {
-  /** The names of the failing checks in each of the latest runs. */
+  /** The names of the checks that failed, for each of the most recent times that the checks ran. */
   private recent: readonly Set<string>[] = [];
   /** For how long each open health notice's checks have passed, by its key. */
   private passingMs = new Map<string, number>();
@@ -60,8 +61,9 @@ export class Announcer {
 }
 
 /**
- * The key of the health notice that a check belongs to. The key `cluster` is never announced: those checks, such as
- * that of a server that does not vote, cost no redundancy.
+ * The key of the health notice that a check belongs to. Checks with the key `cluster` are never announced to the
+ * admins, because their failure does not reduce the cluster's redundancy. An example is the check of a server that
+ * does not vote.
  */
 function keyOf({ host, subject }: Check): string {
   if (host !== undefined) return `host ${host}`;

@@ -30,7 +30,10 @@ const MIN_FREE_BYTES = 1024 ** 3;
  */
 const SOON_MS = 14 * 86_400_000;
 const SOON_SHARE = 1 / 5;
-/** A continuous backup is overdue after this many intervals without a success, plus `SLOW_RUN_MS` for a slow run. */
+/**
+ * A continuous backup is overdue after this many of its intervals without a success, plus `SLOW_RUN_MS` in case a
+ * backup is just slow.
+ */
 const MISSED_BACKUPS = 3;
 const SLOW_RUN_MS = 60_000;
 
@@ -223,8 +226,9 @@ function problemsOfBalancer(balancer: ClusterReport['balancers'][number], server
 type HostProbe = Probe & { readonly host: string };
 
 /**
- * The servers' probes. If no public address works for any server, the network probably does not let hosts reach their own public
- * addresses (no hairpin NAT), and whatever answers there is not a gateway. Then only the probes within each host count.
+ * The gateway health checks (probes) that the servers have made, without the misleading ones. If no server gets a good
+ * response from any public address, the network probably does not let hosts reach their own public addresses (no
+ * hairpin NAT). In that case only the probes that stayed within a host are used.
  */
 function usableProbes({ servers }: ClusterReport, config: ClusterConfig): readonly HostProbe[] {
   const all = answered(servers).flatMap(({ id, probes = [] }) =>
@@ -243,15 +247,16 @@ function ofGateway({ host, url }: { host: string; url: string }, probes: readonl
   const where = isLocal ? ' on its own host; no server reaches a public address' : '';
   if (best.status === 200) return [{ ...check, ...ok(`${url} is ready${where}`) }];
   const what = best.status === 0 ? `does not answer (${best.error})` : `answers with ${best.status}`;
-  // Only a warning, because scripts wait for `synod status --check` before the proxy runs or has its certificate.
+  // An unreachable gateway is only a warning, because setup scripts wait for `synod status --check` to pass before the
+  // reverse proxy is running or has its certificate.
   return [{ ...check, ...warning(`${url} ${what}`, 'check its gateway and proxy, its name in DNS, and the firewall') }];
 }
 
 function ofCertificates(probes: readonly HostProbe[], config: ClusterConfig, nowMs: number): readonly Check[] {
   const seen = probes.flatMap(({ certificate, ...probe }) => (certificate ? { ...probe, ...certificate } : []));
   const checks = new Map<string, Check>();
-  // If a host has seen a certificate locally, ignore remote probes of the same one: only the local probe shows which
-  // host has it.
+  // If a server has seen a certificate on its own host, ignore other servers' probes that saw the same certificate.
+  // Only the local probe shows which host has it.
   const isSeenLocally = (one: (typeof seen)[number]) =>
     seen.some(({ isLocal, url, untilMs }) => isLocal && url === one.url && untilMs === one.untilMs);
   for (const one of seen.toSorted((a, b) => a.untilMs - b.untilMs)) {

@@ -13,12 +13,13 @@ const CLOCK_MS = 1000;
 /** An fsync slower than this is reported, because users notice the delay. */
 const SLOW_SYNC_MS = 50;
 /**
- * The election timeout, in round trips between hosts, that leaves TCP time to retransmit lost packets. The advised value is above
- * the minimum, so that the next measurement does not ask for another change.
+ * The election timeout, as a multiple of the round-trip time between hosts, that leaves TCP time to retransmit lost
+ * packets. `synod doctor` warns below `least` and recommends `advised`, which is higher so that a slightly slower
+ * measurement does not cause another warning.
  */
 const TIMEOUT_ROUND_TRIPS = { least: 8, advised: 10 };
 const PROCESSES: readonly Check['subject'][] = ['cluster', 'servers', 'balancers'];
-/** Stands for an address that no host has, such as a load balancer or a floating address. */
+/** Used in place of a host name for an IP address that belongs to none of the hosts, such as that of a load balancer. */
 export const ELSEWHERE = '';
 
 /** A server, or the host on which the command runs. */
@@ -168,7 +169,8 @@ function ofDistance(hosts: readonly Host[], electionTimeoutMs: number): readonly
   const trips = hosts.flatMap(({ name, roundTrips = [] }) =>
     roundTrips.map(({ server, ms }) => ({ pair: listed([name, `server ${server}`].sort()), ms })),
   );
-  // Both servers of a pair measure. Use the shorter time, because load can only make a round trip look longer.
+  // Both servers of a pair measure the round trip between them. Use the shorter time, because load can only make it
+  // look longer.
   const pairs = grouped(trips, ({ pair }) => pair).map((same) => same.sort((one, other) => one.ms - other.ms)[0]);
   if (pairs.length === 0) return [];
   const text = `round trips: ${pairs.map(({ pair, ms }) => `${ms} ms between ${pair}`).join(', ')}`;

@@ -21,7 +21,8 @@ interface HttpReply {
 
 /**
  * @param address `PORT` for the loopback interface, or `HOST:PORT`
- * @param token the bearer token for `/metrics`. The health paths reveal only a state, and stay open for probes that send none
+ * @param token the bearer token that `/metrics` requires. `/healthz` and `/readyz` need none, because they reveal
+ * little and health probes often cannot send one
  * @throws ExitError
  */
 export async function openEndpoint(address: string, token: string | undefined, watched: Watched): Promise<Server> {

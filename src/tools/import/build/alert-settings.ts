@@ -8,7 +8,10 @@ import type { UserGroup } from '../../../chat/state/user-groups';
 import { IMPORT_ROUND } from '../../../chat/values/events';
 import { badInput, type RecordOf, shown } from '../../export/records';
 
-/** @param groupOf finds a group by its name in the import @throws ExitError */
+/**
+ * @param groupOf finds a group by its name in the import
+ * @throws ExitError
+ */
 export function addAlertSettings(
   state: ChatMachine,
   person: Person,
@@ -25,8 +28,8 @@ export function addAlertSettings(
   }
   if (heartbeatSeconds) {
     if (person.role !== 'webhook') throw invalid('only a webhook has heartbeatSeconds; remove them');
-    // Do not check the limit per owner: a valid chat can exceed it, if a webhook has gone back to sharing its owner's
-    // budget.
+    // Check only the chat's total limit on heartbeats, not the limit per budget owner. A valid chat can exceed the
+    // latter, if a webhook that had its own budget has gone back to sharing its owner's.
     if (state.table(Heartbeats).size >= MAX_HEARTBEATS.ofAll)
       throw invalid(`a chat has at most ${MAX_HEARTBEATS.ofAll} heartbeats; remove some`);
     expectHeartbeat(state.newApplication(IMPORT_ROUND, state.time, state.monotonicTime), person, heartbeatSeconds);

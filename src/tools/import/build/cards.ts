@@ -11,13 +11,14 @@ import { fromJson } from '../../../lib/schema';
 
 const UNTRACKED = 'This alert was imported while it was firing, and is no longer tracked.';
 /**
- * The maximum length of an alert's status as JSON, in UTF-16 units. It keeps an event's details within the limit for a
- * string.
+ * The maximum length of an imported alert's status as JSON, in UTF-16 code units. The status is stored in the event's
+ * details, which must stay within the size limit for a string.
  */
 const MAX_STATUS_UNITS = 8192;
 
 /**
- * The content of a message or edit. Nothing could resolve an imported alert, so a firing one becomes an ordinary card.
+ * Returns the text and cards to import for a message or an edit. An alert that is still firing becomes an ordinary
+ * card, because no monitor could resolve it in the new chat.
  * @param source the record with the fields `cards` and `alert`, if any. Their shape is already validated
  * @returns only the text if the cards are invalid, or do not match the text
  */

@@ -8,11 +8,15 @@ import { badInput, type ChatRecord, type RecordOf, shown } from '../../export/re
 /** How the imported records refer to people and rooms: by name in JSON Lines, by ID in a Slack export. */
 export interface Origin {
   readonly kind: 'json-lines' | 'slack';
-  /** @param written a person or a room as written in a record @returns an ID that is the same for all its spellings */
+  /**
+   * Identifies a person or a room.
+   * @param written the name or ID as it appears in a record
+   * @returns an ID that is the same for all spellings of that name
+   */
   idOf(written: string): string;
   /** The name that the person or room had in the source. */
   nameOf(written: string): string;
-  /** Full names by ID, for people whom no record describes. */
+  /** The full names, by ID, of people who appear in the import but have no person record. */
   readonly realNames?: ReadonlyMap<string, string>;
 }
 
@@ -33,11 +37,11 @@ export interface Entry<Record> {
 export interface PersonEntry extends Entry<RecordOf<'person'>> {
   /** Whether the entry has a person record, or is listed as a member of a group, room or conversation. */
   isPerson?: boolean;
-  /** Whether the entry wrote a message or an event, and so needs at least a removed account. */
+  /** Whether this is the author of a message or an event. Every author needs an account, if only one that is marked as removed. */
   isAuthor?: boolean;
   /**
-   * Whether all of this author's messages are marked as a bot's. One is not enough, because an app can post for a
-   * person.
+   * Whether all of this author's messages are marked as a bot's. A single such message does not make the author a bot,
+   * because an app can post on a person's behalf.
    */
   isBot?: boolean;
 }

@@ -10,8 +10,8 @@ import { badInput, clean, type RecordOf, shown } from '../../export/records';
 type PersonRecord = Partial<RecordOf<'person'>>;
 
 /**
- * Reserves the IDs of a person's exported credentials and their parents, so that new credentials get other IDs. Call it
- * for everybody before the first `addCredentials`.
+ * Reserves the IDs of a person's exported credentials, and of the credentials that created those, so that new
+ * credentials get other IDs. Call this for every person before the first `addCredentials`.
  */
 export function reserveCredentialIds(state: ChatState, { credentials = [] }: PersonRecord = {}): void {
   const last = state.table(LastCredential);
@@ -43,8 +43,8 @@ export function suspendBots(state: ChatState): void {
 }
 
 /**
- * Converts the `devices` of a 0.3.0 export to credentials. There, a key that ends in `-password-0` is really a token's
- * hash, and a token that has been used looks like a device.
+ * Converts the `devices` field of an export made by Synod 0.3.0 to credentials. In that format, a key that ends in
+ * `-password-0` is really a token's hash, and a token that has been used looks like a device.
  */
 function* fromDevices(person: Person, record: PersonRecord): Iterable<Omit<NewCredential, 'owner'>> {
   const { devices = [], removedDevices = [], identity } = record;

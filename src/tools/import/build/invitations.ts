@@ -28,7 +28,10 @@ interface InvitationOptions {
   readonly oidc: Pick<OidcConfig, 'domains' | 'required'> | undefined;
 }
 
-/** Adds the one-time codes to the chat. @returns the links as CSV, and the lines that explain them */
+/**
+ * Creates a one-time invitation code for each imported person who needs one.
+ * @returns the invitation links as CSV, and lines of text that explain them to the user
+ */
 export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc }: InvitationOptions) {
   const me = [...chat.admins].find((key) => key === chat.personOf(device));
   const isAllowed = (email: string) =>

@@ -1,6 +1,6 @@
 /**
- * Rewrites the `synod://` links in an export, so that they point to the same messages after an import gives those new
- * positions.
+ * Rewrites the `synod://` links in an export. A link contains its message's log position, and an import gives all
+ * messages new positions.
  */
 import { fold } from '../../../chat/values/names';
 import { parseLink } from '../../../client/text/history-location';
@@ -16,7 +16,8 @@ interface Location {
 }
 
 /**
- * Passes the records on, and at their end reports the links that `ExportedLinks` cannot keep. A dry run does this too.
+ * Yields the records unchanged. After the last one, reports the `synod://` links that the import cannot rewrite to
+ * point to their messages. This works without writing anything, so a dry run reports them too.
  * @param timeOf the time by which the import sorts a record
  */
 export function* reportingLostLinks(
@@ -70,8 +71,8 @@ export class ExportedLinks {
   rewrite(text: string, from: RoomRef, chat: NewChat): string {
     return text.replace(MESSAGE_LINK, (_, name, earlier) => {
       const target = this.targets.get(Number(earlier));
-      // The link may use a former room name, which exports omit. Use the current name only where readers may see that
-      // room.
+      // The link may use a former name of the room, and exports do not include former names. Replace it with the
+      // current name only if the link's readers may see that room.
       const isVisible = target && (String(target.room) === String(from) || chat.isPublic(target.room));
       if (isVisible) return chat.linkTo(target.room, target.position, from);
       return `synod://${name}/${target?.position ?? `lost-${earlier}`}`;

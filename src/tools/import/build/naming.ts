@@ -33,7 +33,8 @@ export class Naming {
       const name = this.validName(what, withSuffix(stem, number, this.limits));
       if (name === undefined || !isFree(name)) continue;
       if (number > 1) this.numbers.set(what + stem, number);
-      // In a Slack export, only the ID distinguishes entries with the same name, so include it in the report.
+      // If a name needed a numeric suffix, report the Slack ID too, because nothing else distinguishes people or
+      // channels with the same name.
       const from = number > 1 && this.origin.kind === 'slack' ? ` with the id ${shown(id)}` : '';
       if (name !== written) this.report(`the ${what} ${shown(written)}${from} becomes ${name}`);
       return name;

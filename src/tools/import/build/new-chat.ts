@@ -1,8 +1,9 @@
 /**
  * Builds the state of a new chat from records, with the chat's own rules for names, events and digests.
  *
- * People without a device count as invited. Their nicks are therefore reserved, and an admin's `synod invite` hands each account
- * over to its owner, with its rooms and conversations (chat/features/accounts/invitations.ts).
+ * Imported people have no device yet, and count as invited. Their nicks are therefore reserved, and an admin's `synod
+ * invite` hands each account over to its owner, with its rooms and conversations
+ * (chat/features/accounts/invitations.ts).
  */
 
 import { GuestEndDates } from '../../../chat/features/accounts/guest-end-dates';
@@ -99,7 +100,7 @@ export interface ImportOptions {
   readonly progress: (text: string) => void;
 }
 
-/** `author`: a person's number, or 0 for an author without an account. */
+/** Identifies a message that has been imported. `author` is the author's person number, or 0 for an author without an account. */
 export interface ImportedMessage {
   readonly index: number;
   readonly author: number;
@@ -166,8 +167,8 @@ export class NewChat {
   }
 
   /**
-   * Gives an author who is not among the people a removed account, because erasing or ignoring an author requires an
-   * account.
+   * Creates an account, marked as removed, for a message author who is not in the import's list of people. An author
+   * must have an account in order to be erased or ignored later.
    */
   addAuthor(entry: PersonEntry): void {
     if (this.people.has(entry)) return;
@@ -184,8 +185,8 @@ export class NewChat {
   }
 
   /**
-   * Builds a link to a message. From other rooms, a private room is named by its ID in the source, so that its name
-   * stays secret.
+   * Builds a `synod://` link to a message. If the link leads from another room into a private room, it names that room
+   * by its ID in the imported data, so that the room's name stays secret.
    */
   linkTo(to: RoomRef, position: number, from: RoomRef): string {
     if (typeof to !== 'string') {
@@ -297,7 +298,10 @@ export class NewChat {
     return icon ? this.addPicture(icon) : [];
   }
 
-  /** Imports a person's photo, or without `nick` the chat's icon. @param data in base64 */
+  /**
+   * Imports a person's photo, or the chat's icon if `nick` is not given.
+   * @param data the image, in base64
+   */
   addPicture(data: string, nick?: string): readonly EventRun[] {
     const { state, options } = this;
     const content = Buffer.from(data, 'base64');
@@ -327,7 +331,10 @@ export class NewChat {
     return state.table(Files).get(id);
   }
 
-  /** @param target the message that the event refers to. If undefined, the event is left out */
+  /**
+   * Imports an event, such as an edit or a reaction.
+   * @param target the message that the event refers to. If it is undefined, the event is left out
+   */
   addEvent(record: RecordOf<'event'>, monotonicTime: number, target: ImportedMessage | undefined): readonly EventRun[] {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
@@ -387,7 +394,8 @@ export class NewChat {
     const fits = person.rooms.size < state.limits.roomsPerPerson;
     if (fits) person.rooms = new Map(person.rooms).set(room.key, state.position + 1);
     else this.options.tell(`${person.nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
-    // Invite the person to a private room instead, so that they can join it after leaving another room.
+    // If the person is already in too many rooms and this one is private, invite them instead, so that they can join it
+    // after leaving another room.
     if (!fits && room.options.includes('invite-only')) room.invited = [...new Set([...room.invited, key])];
     return fits;
   }
@@ -454,8 +462,9 @@ export class NewChat {
   }
 
   /**
-   * Sets how many people a person may invite. An export of 0.3.0 has no such field; there, `ownBudget` marks those whom
-   * a former admin invited.
+   * Sets how many people a person may invite. Exports made by Synod 0.3.0 have no `allowance` field. In those, a
+   * person invited by a non-admin may invite nobody, unless `ownBudget` shows that the inviter was an admin at the
+   * time.
    */
   private setAllowance(person: EditablePerson, { allowance, ownBudget }: Partial<RecordOf<'person'>>): void {
     const inviter = this.state.people.get(person.inviter);
@@ -577,7 +586,10 @@ export class NewChat {
     return { session: NO_SESSION, seq: 0, nick, number: state.people.get(key)?.number ?? 0 };
   }
 
-  /** @param who a person in the catalogue, or a key */
+  /**
+   * Returns a person's key in the new chat.
+   * @param who the person's name or ID in the import, or a key
+   */
   private keyOf(who: string): PersonKey {
     return this.people.get(this.catalogue.people.get(who) as PersonEntry) ?? this.state.personOf(who);
   }
@@ -595,7 +607,8 @@ export class NewChat {
 }
 
 /**
- * The final urgency of an imported message. It pages nobody, so "waiting" becomes "unanswered".
+ * Builds the event that records the final state of an imported urgent message. An imported message pages nobody, so
+ * the state "waiting" becomes "unanswered".
  * @param person the number of the person whom the event names
  */
 function finalUrgency(target: number, { state }: UrgencyDetails, person: number): Happening {
@@ -603,7 +616,7 @@ function finalUrgency(target: number, { state }: UrgencyDetails, person: number)
   return { kind: 'urgency', target, state: state === 'waiting' ? 'unanswered' : state, byPerson };
 }
 
-/** Describes the settings of a room of 0.3.0 that an import converts or drops. */
+/** Describes, for the user, the room settings in an export of Synod 0.3.0 that the import converts or drops. */
 function* changesTo({ options = [], speakers = [], retention }: Partial<RecordOf<'room'>>): Iterable<string> {
   if (options.includes('moderated'))
     yield 'the moderated mode becomes "Announcements": everybody can react, and reply in threads';

@@ -14,14 +14,17 @@ export class ImportReport {
     this.outcome(kind, how).count += 1;
   }
 
-  /** Counts skipped records. @param first the record's location, which is shown if it is the first with this reason */
+  /**
+   * Counts records that are skipped for the reason `why`.
+   * @param first where the record is in the input. The report shows this for the first record with each reason
+   */
   skipped(kind: Kind, why: string, first: string, count = 1): undefined {
     if (count > 0) this.outcome(kind, why, first).count += count;
   }
 
   /**
-   * Counts the parts of an imported record that are lost.
-   * @param parts maps each description to a count, or to a truthy value for 1
+   * Counts the details of an imported record that could not be imported with it.
+   * @param parts maps a description of each detail to how many were lost. Any other truthy value counts as one
    */
   lost(first: string, parts: Readonly<Record<string, unknown>>): void {
     for (const [what, some] of Object.entries(parts))

@@ -8,7 +8,10 @@ import { reading } from './files';
 
 /** The maximum size of a file that is read. Each one is held in memory as a whole. */
 export const MAX_ENTRY_BYTES = 256 * 1024 * 1024;
-/** A zip entry starts with a header of this size, which ends with the lengths of the two fields between it and the data. */
+/**
+ * The size of the fixed header at the start of a zip entry. The header ends with the lengths of the file name and of
+ * the extra field, which come between it and the data.
+ */
 const LOCAL_HEADER_BYTES = 30;
 
 export interface ArchiveFile {
@@ -73,7 +76,10 @@ async function filesInZip(input: string, descriptor: number): Promise<readonly A
   return files.filter(({ name }) => !name.endsWith('/'));
 }
 
-/** Entries are inflated in one call, because a stream for each of many small files is slow, and yauzl verifies no checksums. */
+/**
+ * Returns a file in a zip archive. Its content is inflated and checked here in one call, and not through yauzl's
+ * streams, which are slow for many small files and verify no checksums.
+ */
 function fileInZip(input: string, descriptor: number, entry: Entry): ArchiveFile {
   const { relativeOffsetOfLocalHeader: offset, compressedSize, compressionMethod, uncompressedSize: bytes } = entry;
   // Slack writes names in UTF-8 without setting the flag that says so.

@@ -1,4 +1,4 @@
-/** Downloads files and photos from Slack into a folder, where a later run finds those that are complete. */
+/** Downloads files and photos from Slack into a folder. If the import is run again, it reuses the downloads that were completed. */
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -39,13 +39,13 @@ export interface Download {
 }
 
 export class Downloads {
-  /** Whether a download failed that may succeed in another run. */
+  /** Whether any download failed for a temporary reason, so that running the import again might get the file. */
   isIncomplete = false;
   private readonly failuresByHost = new Map<string, number>();
 
   constructor(private readonly options: DownloadOptions) {}
 
-  /** Why a download is not attempted; undefined if it is. */
+  /** Returns the reason for not attempting a download, or undefined if it should be attempted. */
   refuse({ url, bytes = 0, maxBytes }: Download): string | undefined {
     const address = URL.canParse(url) ? new URL(url) : undefined;
     if (!address || !isAtSlack(address)) return 'not stored at Slack';

@@ -66,7 +66,10 @@ export class Sorter<Item> {
   private waiting: { readonly key: number; readonly json: string }[] = [];
   private size = 0;
 
-  /** @param folder for temporary files; the caller removes it @param fileSize about how many bytes are sorted in memory */
+  /**
+   * @param folder the folder for temporary files, which the caller removes
+   * @param fileSize about how many bytes are sorted in memory before they are written to a file
+   */
   constructor(
     private readonly folder: string,
     private readonly fileSize: number,
@@ -110,7 +113,7 @@ export class Sorter<Item> {
 
   private write(): void {
     const file = path.join(this.folder, String(this.files.length));
-    // Small items share a line, because parsing each one separately is slow.
+    // Write several small items on one line of the temporary file, because parsing each one separately is slow.
     const lines = this.waiting
       .sort((a, b) => a.key - b.key)
       .map(({ json }, at) => (at % 32 === 0 || json.length > 1024 ? '\n' : ',') + json);

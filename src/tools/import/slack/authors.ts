@@ -108,8 +108,8 @@ export class Authors {
   }
 
   /**
-   * The author ID to use for a user in direct messages. A bot gets a separate account there, so that whoever revives it
-   * with `synod bot add` cannot read them.
+   * The author ID to use for a user in direct messages. A bot gets a separate account for these. Its main account can
+   * be reactivated with `synod bot add`, and whoever does that must not be able to read its direct messages.
    */
   inConversation(id: string): string {
     return this.bots.has(id) ? `${id}${AS}${this.nameOf(id) ?? id}-slack` : id;

@@ -25,9 +25,15 @@ import { peopleOf } from './people';
 
 /** Captures the top folder of an export from the path of its list of users. */
 const USERS_FILE = /^((?:[^/]+\/)*)(?:org_)?users\.json$/;
-/** Captures the folder of a channel from the path of a day's messages. An uploaded file may have such a name too. */
+/**
+ * Matches the path of a file with one day's messages, and captures the channel's folder. It excludes `__uploads`,
+ * because an uploaded file may also be named like a date.
+ */
 const DAY_FILE = /^(?!__uploads\/\w+\/)(.+)\/\d{4}-\d\d-\d\d\.json$/;
-/** Captures the folder of a workspace in the export of an Enterprise Grid, which has lists of its own. */
+/**
+ * Captures a workspace's folder in the export of a Slack Enterprise Grid, where each workspace has its own lists of
+ * users and channels.
+ */
 const WORKSPACE_FILE = /^(teams\/[^/]+\/)channels\.json$/;
 /** Matches the files that macOS adds to folders and archives. */
 const MACOS_FILE = /(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$)/;
@@ -113,8 +119,8 @@ export class SlackExport {
   *directory(): Iterable<ChatRecord> {
     yield* this.people.values();
     yield* this.groups.records((id) => this.people.has(id), this.options);
-    // The general channel comes first, as people start in their first room. Archived ones come last, so that they are
-    // the ones left out for somebody who is in too many.
+    // Put the general channel first, because a person's first room is the one that opens for them. Put archived
+    // channels last, so that these are left out if somebody exceeds the limit on rooms per person.
     const rank = ({ is_general, is_archived }: Channel) => (is_general ? 0 : is_archived ? 2 : 1);
     const channels = [...this.channels.values()].sort((a, b) => rank(a) - rank(b));
     for (const channel of channels) {
@@ -167,7 +173,8 @@ export class SlackExport {
     if (known) this.options.report.skipped('channels', 'listed twice', shown(one.id));
     const isPrivate = one.is_private || one.is_group || one.is_mpim || one.is_im || known?.isOpen === false;
     const isDirect = list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim);
-    // A channel is public only within its workspace, whereas a public room is open to the whole chat.
+    // With several workspaces, import even public channels as private rooms. A Slack channel is public only within its
+    // workspace, whereas a public room is open to the whole chat.
     const isOpen = list === 'channels' && !isPrivate && this.workspaces.length <= 1;
     const members = isDirect ? one.members?.map((id) => this.authors.inConversation(id)) : one.members;
     this.channels.set(one.id, { ...one, members, isOpen, isDirect });
@@ -286,7 +293,10 @@ export class SlackExport {
   }
 }
 
-/** The files by their paths below the export's top folder, in order. An export that was zipped again has a folder around it. */
+/**
+ * The export's files, sorted and keyed by their paths below its top folder. The top folder is searched for, because an
+ * export that was unpacked and zipped again is nested in an extra folder.
+ */
 function entriesOf(input: string, archive: readonly ArchiveFile[], report: ImportReport): Map<string, ArchiveFile> {
   const files = archive.filter(({ name }) => !MACOS_FILE.test(name)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const [top] = files.flatMap(({ name }) => USERS_FILE.exec(name)?.[1] ?? []).sort((a, b) => a.length - b.length);
@@ -313,7 +323,7 @@ function photoOf({ profile }: User): string | undefined {
   return profile?.image_512 ?? profile?.image_192 ?? profile?.image_original ?? profile?.image_72;
 }
 
-/** Slack exports an empty list for each feature that was not used. */
+/** Whether a file contains only an empty JSON list. Slack exports such a file for each feature that was not used. */
 function isEmptyList(file: ArchiveFile): boolean {
   return file.bytes < 16 && /^[\s[\]{}]*$/.test(file.read().toString());
 }

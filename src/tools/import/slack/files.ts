@@ -1,4 +1,7 @@
-/** Finds the content of a Slack export's files and photos: in the export itself, or else at Slack. */
+/**
+ * Finds the content of the uploaded files and profile photos that a Slack export refers to. It uses a copy in the
+ * export if there is one, and otherwise downloads the content from Slack.
+ */
 
 import { withoutLocation } from '../../../client/session/photo-location';
 import { counted } from '../../../lib/format';
@@ -6,20 +9,26 @@ import { pushTo } from '../../../lib/multimap';
 import type { ArchiveFile } from '../read/archive';
 import { type Download, type Downloads, TOO_LARGE } from '../read/downloads';
 
-/** Captures the ID of a file or a user from the paths at which slackdump stores files and photos. */
+/**
+ * Matches the paths at which the export tool slackdump stores uploaded files and profile photos, and captures the
+ * file's or the user's ID.
+ */
 const STORED = /^(?:__uploads|__avatars)\/(\w+)\/[^/]+$|(?:^|\/)attachments\/(\w+)-[^/]*$/;
 const PARALLEL_DOWNLOADS = 4;
 const WEB_PAGE = /^\s*(?:<!--.*?-->\s*)?<(?:!doctype html|html|head)\b/is;
 
 export class SlackFiles {
-  /** The export's copies of each file or photo. */
+  /** The copies of uploaded files and profile photos that the export contains, by file ID or user ID. */
   readonly stored = new Map<string, ArchiveFile[]>();
   /** For each file ID, or user ID for a photo: the content, the reason why it is missing, or a pending download. */
   private readonly wanted = new Map<string, ArchiveFile | string | Download>();
 
   constructor(private readonly downloads: Downloads) {}
 
-  /** Registers an entry of the export. @returns whether it is a file or a photo */
+  /**
+   * Remembers an entry of the export archive if its path shows that it holds an uploaded file or a profile photo.
+   * @returns true if it does; false for any other entry, such as a list of messages
+   */
   offer(name: string, file: ArchiveFile): boolean {
     const [, upload, id = upload] = STORED.exec(name) ?? [];
     if (id) pushTo(this.stored, id, file);
@@ -31,7 +40,11 @@ export class SlackFiles {
     return [...this.stored].flatMap(([id, copies]) => (this.wanted.has(id) ? [] : copies));
   }
 
-  /** Chooses the largest good copy in the export, or else the download. @param type the media type according to Slack */
+  /**
+   * Notes that the import needs a file, and decides where to get it: from the largest usable copy in the export, or
+   * else by downloading it.
+   * @param type the file's media type according to Slack
+   */
   want(id: string, download: Download, type = ''): void {
     if (typeof this.wanted.get(id) === 'object') return;
     const copies = this.stored.get(id)?.toSorted((a, b) => b.bytes - a.bytes) ?? [];
@@ -40,7 +53,10 @@ export class SlackFiles {
     this.wanted.set(id, copies.find((_, at) => !faults[at]) ?? (refusal ? (faults[0] ?? refusal) : download));
   }
 
-  /** @throws StorageError */
+  /**
+   * Downloads the needed files that the export does not contain.
+   * @throws StorageError
+   */
   async download(progress: (text: string) => void): Promise<void> {
     const all = [...this.wanted].flatMap(([id, one]) =>
       typeof one === 'object' && 'url' in one ? { id, ...one } : [],

@@ -26,12 +26,18 @@ export class SlackGroups {
     for (const { id, handle } of this.listed.values()) this.handles.set(id, handle);
   }
 
-  /** Collects handles from a text, for the mentions that have only an ID. */
+  /**
+   * Collects the handles (@names) of the groups that a text mentions. They are needed for other mentions, which give
+   * only the group's ID.
+   */
   learnFrom(text = ''): void {
     for (const [, id = '', handle] of text.matchAll(MENTION)) this.handles.set(id, this.handles.get(id) ?? handle);
   }
 
-  /** The records of the groups whose members are known. Reports the others. @param isUser whether the export lists a user */
+  /**
+   * Yields a record for each group whose members are known, and reports the other groups as skipped.
+   * @param isUser returns whether the export lists the user with this ID
+   */
   *records(isUser: (id: string) => boolean, { report, tell }: ImportOptions): Iterable<RecordOf<'group'>> {
     for (const [id, handle = id] of this.handles) {
       const { users, date_delete } = this.listed.get(id) ?? {};

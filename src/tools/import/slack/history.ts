@@ -37,7 +37,7 @@ const File = z.looseObject({
 });
 type File = z.infer<typeof File>;
 
-/** `id` is the timestamp of a message, or in old exports the ID of a file. */
+/** A pinned item of a Slack channel. `id` is the timestamp of the pinned message or, in old exports, the ID of a pinned file. */
 export const Pin = z.object({ id: z.coerce.string(), user: maybeText });
 
 export const SlackMessage = z.looseObject({
@@ -123,7 +123,10 @@ export class ChannelHistory {
     for (const other of others) yield { ...record, ...other };
   }
 
-  /** Yields a first message for each thread that lacks one, and the pins. */
+  /**
+   * Call this after the channel's last message. Yields a placeholder for the first message of each thread that lacks
+   * it, and then the channel's pins.
+   */
   *finish(where: string): Iterable<ChatRecord> {
     const { report, room } = this.context;
     for (const id of this.roots) {
@@ -158,7 +161,10 @@ export class ChannelHistory {
     }
   }
 
-  /** Slack exports no time for a reaction, and may list fewer users than its count. */
+  /**
+   * Converts a message's reactions. They get the message's own time, because Slack exports none for them. Slack may
+   * list fewer users than a reaction's count; the rest are reported as skipped.
+   */
   private *reactionsTo(target: number, message: SlackMessage, where: string): Iterable<ChatRecord> {
     const { report, room } = this.context;
     const counts = new Map<string, number>();
@@ -202,12 +208,15 @@ export function filesOf({ files, file, subtype }: SlackMessage): readonly File[]
   return files ?? (file && subtype !== 'file_comment' ? [file] : []);
 }
 
-/** In old exports, reactions belong to the shared file, or to the comment on it. */
+/** Returns a message's reactions. Old exports store them on the message's shared file, or on the comment on that file. */
 function reactionsOf(message: SlackMessage) {
   return message.reactions ?? (message.comment ?? filesOf(message)[0])?.reactions ?? [];
 }
 
-/** Takes the attached files out of a message, so that its text names only the missing ones. */
+/**
+ * Returns the message without the files that are imported as attachments, so that its converted text names only the
+ * files that could not be imported.
+ */
 function without(attached: readonly File[], message: SlackMessage): object {
   if (attached.length === 0) return message;
   const files = filesOf(message).filter((file) => !attached.includes(file));

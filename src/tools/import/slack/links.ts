@@ -1,6 +1,6 @@
 /**
- * Turns Slack's links to imported messages into `synod://` links. Those contain a log position, which a message gets
- * only when it is written, so the links are rewritten during the writing.
+ * Turns Slack's links to imported messages into `synod://` links. A `synod://` link contains the message's log
+ * position, which is assigned only when the message is written, so the links are rewritten as the history is written.
  */
 import type { NewChat, RoomRef } from '../build/new-chat';
 import type { ImportReport } from '../build/report';
@@ -15,18 +15,22 @@ export class SlackLinks {
   /** The room that each channel becomes, keyed by both the channel's ID and its name. */
   readonly rooms = new Map<string, RoomRef>();
   private readonly linkedIds = new Set<number | undefined>();
-  /** The linked messages that are imported, by room and ID. */
+  /** The log position of each imported message that a link points to, by room and Slack ID; undefined until the message is written. */
   private readonly positions = new Map<string, number | undefined>();
   private readonly found: { target: string; isAllowed: boolean; where: string }[] = [];
 
-  /** Call this for all texts first, so that only linked messages have to be remembered. */
+  /**
+   * Collects the IDs of the messages that a text links to. Call this for all texts first, so that only the positions of
+   * linked messages have to be remembered.
+   */
   scan(json: string): void {
     for (const [, id] of json.matchAll(/\/p(\d{16})/g)) this.linkedIds.add(Number(id));
   }
 
   /**
-   * Records that a linked message is imported, and in a second call its position. If several share an ID, the first one
-   * counts.
+   * Tracks a message that links may point to. It is called once without `position`, to record that the message will be
+   * imported, and again with its log position once it is written. If several messages share an ID, links point to the
+   * first.
    */
   place({ room, id }: { room: RoomRef; id?: number | undefined }, position?: number): void {
     if (this.linkedIds.has(id) && !this.positions.get(`${room} ${id}`)) this.positions.set(`${room} ${id}`, position);

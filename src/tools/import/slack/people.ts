@@ -56,8 +56,8 @@ function roleOf(user: User, home: User | undefined): RecordOf<'person'>['role'] 
 }
 
 /**
- * Finds a user of the exported workspace. The export does not name that workspace, so take the largest that has an
- * owner or admin.
+ * Finds a user who belongs to the exported workspace, in order to recognize users of other organizations. The export
+ * does not name its workspace, so this takes the one with the most users among those that have an owner or admin.
  */
 function homeOf(users: readonly User[]): User | undefined {
   const known = users.filter(({ team_id, is_stranger }) => team_id && !is_stranger);
