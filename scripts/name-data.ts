@@ -242,28 +242,28 @@ process.stdout.write(`/**
  * https://www.unicode.org/license.txt.
  */
 
-/** By ISO 15924 code: the code points that are written in the script, some of them in others too. Hexadecimal. */
+/** The code points allowed in names, in hexadecimal, for each script (by ISO 15924 code). Some belong to several scripts. */
 export const SCRIPTS: { readonly [Code: string]: string } = {
 ${ofScripts.map(([code, list = '']) => `  ${code}:\n${wrapped(list).replaceAll(/^/gm, '  ')},`).join('\n')}
 };
 
-/** Those that go with every script. */
+/** The code points that are allowed in names of any script, such as the ASCII digits. */
 export const COMMON =
 ${wrapped(ranges(common))};
 
-/** Not in names, but composed or replaced by normalisation (NFKC) these may make one. */
+/** Code points that names cannot contain, but that are accepted as input because normalisation (NFKC) can turn them into valid ones. */
 export const READ =
 ${wrapped(ranges(read))};
 
-/** The zeros of the decimal systems. */
+/** The code point of the digit zero in each set of decimal digits that names may contain. */
 export const ZEROS =
 ${wrapped(zeros.map((point) => point.toString(16)).join(' '))};
 
-/** What it looks like, and what looks like it in one case or the other: \`code+code=code+code+code\`. */
+/** Look-alikes, as \`TARGET=CODE+CODE\`: each code point on the right resembles the text on the left, in upper or lower case. */
 export const LOOKS =
 ${wrapped(groups(looks).join(' '))};
 
-/** What looks like something else in the case in which it is shown only. */
+/** Like \`LOOKS\`, for characters that resemble the target only in the given case, as the small Greek nu resembles \`v\`. */
 export const LOOKS_AS_SHOWN =
 ${wrapped(groups(shown).join(' '))};
 `);

@@ -33,10 +33,7 @@ export class Acceptor {
     return granted;
   }
 
-  /**
-   * Phase 2: accepts a value and votes for it, unless a higher ballot is promised. Votes again if the Accept is
-   * repeated.
-   */
+  /** Phase 2: accepts a value and votes for it, unless a higher ballot is promised. Votes again if the Accept is repeated. */
   accept(entry: AcceptedValue): void {
     const { memory } = this.context;
     if (memory.standing !== 'voter') return this.context.ignore('not a voter');
@@ -52,9 +49,7 @@ export class Acceptor {
     this.vote(entry.ballot, entry.round);
   }
 
-  /**
-   * Sends the votes cast during the current call to all peers and to this server's own learner, once they are durable.
-   */
+  /** Sends the votes cast during the current call to all peers and to this server's own learner, once they are durable. */
   sendVotes(): void {
     if (!this.votes) return;
     const { vector, votes } = this.context.memory;
@@ -99,10 +94,7 @@ export class Acceptor {
   }
 }
 
-/**
- * Whether two entries have the same bytes. That must hold for values chosen for one round, or proposed for it in one
- * ballot.
- */
+/** Whether two entries have the same bytes. That must hold for values chosen for one round, or proposed for it in one ballot. */
 export function isSame(one: AcceptedValue, other: AcceptedValue): boolean {
   return one.value.length === other.value.length && one.value.every((byte, index) => byte === other.value[index]);
 }

@@ -15,8 +15,7 @@ import { Quorum } from './quorum';
 /**
  * The pre-vote phase asks whether a majority would vote for this server if it raised its ballot. Asking raises no
  * ballot, so a server that was paused or isolated learns that there is a leader without deposing it. (Ongaro,
- * Consensus: Bridging Theory and
- * Practice, 2014, 9.6.)
+ * Consensus: Bridging Theory and Practice, 2014, 9.6.)
  */
 export class PreVotes {
   private readonly granted = new Set<ServerId>();

@@ -32,10 +32,7 @@ export class CatchUp {
     this.stall = new Stall(context);
   }
 
-  /**
-   * Whether the leader has been ahead for `STALL_TIMEOUTS` election timeouts, during which this server committed
-   * nothing.
-   */
+  /** Whether the leader has been ahead for `STALL_TIMEOUTS` election timeouts, during which this server committed nothing. */
   get isStalled(): boolean {
     return this.stall.isTooLong;
   }

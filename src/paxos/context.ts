@@ -60,10 +60,7 @@ export class ReplicaContext {
     return this.options.isOverloaded?.() ?? false;
   }
 
-  /**
-   * Whether this server is overloaded or waiting for its disk. Its votes may then be late, and electing another leader
-   * would not help.
-   */
+  /** Whether this server is overloaded or waiting for its disk. Its votes may then be late, and electing another leader would not help. */
   get isBusy(): boolean {
     return this.isOverloaded || this.options.writingSinceMs?.() !== undefined;
   }
@@ -153,10 +150,7 @@ export class Outbox {
   }
 }
 
-/**
- * What this server knows about a peer from its messages. It serves liveness and status only; safety never depends on
- * it.
- */
+/** What this server knows about a peer from its messages. It serves liveness and status only; safety never depends on it. */
 export interface Peer {
   readonly id: ServerId;
   /** The commit position that the peer last reported. */
@@ -232,9 +226,7 @@ export class Peers {
     return count;
   }
 
-  /**
-   * How many peers have answered since `sinceMs` and did not report being busy, so that they could vote without delay.
-   */
+  /** How many peers have answered since `sinceMs` and did not report being busy, so that they could vote without delay. */
   readySince(sinceMs: number): number {
     return this.members.filter(({ answeredMs, busy }) => answeredMs >= sinceMs && !busy).length;
   }

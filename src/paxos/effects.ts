@@ -21,9 +21,7 @@ export interface HardState {
   readonly incarnation: number;
   readonly standing: VoterStanding;
   readonly vector: CrashVector;
-  /**
-   * Each server's highest reported ballot and vote count, ordered like `vector`. Used to detect a disk restored from a backup.
-   */
+  /** Each server's highest reported ballot and vote count, ordered like `vector`. Used to detect a disk restored from a backup. */
   readonly voteSummary: readonly VoteSummary[];
   /** The current members and this server's disk ID ('' if none). Absent until the first `issueTicket` or membership change. */
   readonly members?: { readonly generation: number; readonly servers: readonly ServerId[]; readonly disk: string };

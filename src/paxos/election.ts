@@ -104,10 +104,7 @@ export class Election {
     this.phaseOne?.onRefused(peer);
   }
 
-  /**
-   * Handles a closed connection to a peer. If that peer is the leader, an election starts without waiting for the full
-   * timeout.
-   */
+  /** Handles a closed connection to a peer. If that peer is the leader, an election starts without waiting for the full timeout. */
   onConnectionDown(peer: ServerId): void {
     if (this.role !== 'follower' || this.leader.server !== peer) return;
     const { nowMs, options, limits } = this.context;

@@ -31,15 +31,9 @@ export class Memory {
   /** Each member's highest ballot and number of accepted values, in order of server ID. Includes this server. */
   private voteSummary: VoteSummary[];
   private members: HardState['members'];
-  /**
-   * The commit position that was stored on disk at the start. If the log's is lower, disk damage has destroyed
-   * committed rounds.
-   */
+  /** The commit position that was stored on disk at the start. If the log's is lower, disk damage has destroyed committed rounds. */
   private storedCommitted = 0;
-  /**
-   * Values read from disk that cannot be added to the in-memory log yet, because disk damage has destroyed an earlier
-   * committed round.
-   */
+  /** Values read from disk that cannot be added to the in-memory log yet, because disk damage has destroyed an earlier committed round. */
   private readonly behindGap = new Map<Round, AcceptedValue>();
 
   private unsavedValues: AcceptedValue[] = [];
@@ -93,10 +87,7 @@ export class Memory {
     return this.log.committed < this.storedCommitted;
   }
 
-  /**
-   * Whether the next round was already committed before the restart and its value is in the log, so it needs no new
-   * votes.
-   */
+  /** Whether the next round was already committed before the restart and its value is in the log, so it needs no new votes. */
   get hasNextCommitted(): boolean {
     return this.hasGaps && this.log.get(this.log.committed) !== undefined;
   }

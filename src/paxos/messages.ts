@@ -35,10 +35,7 @@ export type CrashVector = Of<typeof CrashVector>;
 export const VoteSummary = record({
   /** The highest ballot that the server promised or voted in. */
   ballot: Ballot,
-  /**
-   * How many values the server has accepted. Unlike the highest accepted round, a count also reveals a lost vote in a lower
-   * round.
-   */
+  /** How many values the server has accepted. Unlike the highest accepted round, a count also reveals a lost vote in a lower round. */
   votes: count,
 });
 export type VoteSummary = Of<typeof VoteSummary>;

@@ -14,10 +14,7 @@ import { type Ballot, NO_BALLOT, type Round, type ServerId, sameBallot } from '.
 import type { ReplicaContext } from './context';
 import type { AcceptedValue } from './messages';
 
-/**
- * The empty value, which does nothing. A new leader proposes it for each round in which phase 1 found no accepted
- * value.
- */
+/** The empty value, which does nothing. A new leader proposes it for each round in which phase 1 found no accepted value. */
 export const NOP = new Uint8Array(0);
 
 /** An Accept is repeated after this many times the usual round trip. The wait doubles with each repeat. */

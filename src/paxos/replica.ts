@@ -197,10 +197,7 @@ export class Replica {
     return this.finish();
   }
 
-  /**
-   * Reports that the connection to a peer opened or closed. Calling this is optional, but it speeds up elections and
-   * catching up.
-   */
+  /** Reports that the connection to a peer opened or closed. Calling this is optional, but it speeds up elections and catching up. */
   onConnectionChange(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
@@ -483,9 +480,7 @@ export class Replica {
     peer.voting = voting;
   }
 
-  /**
-   * Learns from a message which servers have lost state. Call it before counting votes or promises, so stale ones are dropped.
-   */
+  /** Learns from a message which servers have lost state. Call it before counting votes or promises, so stale ones are dropped. */
   private merge(vector: CrashVector): void {
     if (this.context.memory.merge(vector)) this.onVectorChanged();
   }
@@ -502,10 +497,7 @@ export class Replica {
     this.election.stepDownIfDeposed();
   }
 
-  /**
-   * When this leader sent the Accept for the last round in this vote message; undefined if that round is no longer in
-   * flight.
-   */
+  /** When this leader sent the Accept for the last round in this vote message; undefined if that round is no longer in flight. */
   private newestSentMs({ rounds }: Accepted): number | undefined {
     const last = rounds.at(-1);
     return last && this.proposer.sentInFlightMs(last.to);

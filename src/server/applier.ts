@@ -39,9 +39,7 @@ import { deliveriesOf, messagesOf } from './state/delivery';
 export class Applier {
   /** All rounds below this one are applied. */
   applied: number;
-  /**
-   * The requests that clients sent together with an accepted login. The core handles them after delivering the rounds.
-   */
+  /** The requests that clients sent together with an accepted login. The core handles them after delivering the rounds. */
   readonly firstRequests: [Assignment, ClientRequest][] = [];
   private isTooOld = false;
 

@@ -293,10 +293,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /**
-   * Handles the transport's report that the connection to a peer opened or closed. It is only a hint; safety does not
-   * depend on it.
-   */
+  /** Handles the transport's report that the connection to a peer opened or closed. It is only a hint; safety does not depend on it. */
   onConnectionChange(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
     this.isActive = true;
     this.linkProbes.onOwnReason();
@@ -306,9 +303,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /**
-   * Sets the other servers that this one connects to, voting or not. At first these are the cluster's initial members.
-   */
+  /** Sets the other servers that this one connects to, voting or not. At first these are the cluster's initial members. */
   setPeers(peers: readonly number[]): void {
     this.restoring.sources.set(peers);
     this.logs.setPeers(peers);
@@ -421,10 +416,7 @@ export class ServerCore {
     return !this.isActive && this.idleTickMs > 0;
   }
 
-  /**
-   * The delay from the last tick to the next, in milliseconds. A call to any other method may shorten it, so read it
-   * again after each.
-   */
+  /** The delay from the last tick to the next, in milliseconds. A call to any other method may shorten it, so read it again after each. */
   get tickMs(): number {
     return this.isIdle ? this.idleTickMs : TICK_MS;
   }

@@ -7,7 +7,7 @@
  * https://www.unicode.org/license.txt.
  */
 
-/** By ISO 15924 code: the code points that are written in the script, some of them in others too. Hexadecimal. */
+/** The code points allowed in names, in hexadecimal, for each script (by ISO 15924 code). Some belong to several scripts. */
 export const SCRIPTS: { readonly [Code: string]: string } = {
   Adlm: '1e900-1e94b 1e950-1e959',
   Arab:
@@ -90,10 +90,10 @@ export const SCRIPTS: { readonly [Code: string]: string } = {
   Yiii: 'a000-a48c',
 };
 
-/** Those that go with every script. */
+/** The code points that are allowed in names of any script, such as the ASCII digits. */
 export const COMMON = '30-39 31b 326-328';
 
-/** Not in names, but composed or replaced by normalisation (NFKC) these may make one. */
+/** Code points that names cannot contain, but that are accepted as input because normalisation (NFKC) can turn them into valid ones. */
 export const READ =
   'aa b2-b3 b5 b9-ba 132-133 17f 1c4-1cc 1f1-1f3 2b0 2b2-2b3 2b7-2b8 2e0-2e3 32d 340-341 344-345 3d0-3d6 3f0-3f2 ' +
   '3f4-3f5 3f9 587 653 675-678 958-95f 9dc-9dd 9df a33 a36 a59-a5b a5e b5c-b5d d4c ddf edc-edd f43 f4d f52 f57 f5c f69 ' +
@@ -116,12 +116,12 @@ export const READ =
   '1ee79-1ee7b 1ee7e 1ee80-1ee89 1ee8b-1ee9b 1eea1-1eea3 1eea5-1eea9 1eeab-1eebb 1f12b-1f12e 1f130-1f14f 1f16a-1f16c ' +
   '1f190 1f200-1f202 1f210-1f23b 1f250-1f251 1fbf0-1fbf9 2f800-2fa1d';
 
-/** The zeros of the decimal systems. */
+/** The code point of the digit zero in each set of decimal digits that names may contain. */
 export const ZEROS =
   '30 660 6f0 966 9e6 a66 ae6 b66 c66 ce6 d66 e50 ed0 f20 1040 17e0 1946 be6 19d0 7c0 1b50 1090 1bb0 1c40 1c50 a620 ' +
   'a8d0 a900 aa50 1a80 1a90 a9d0 abf0 11136 de6 a9f0 11450 1e950 10d30 1e140 1e2f0';
 
-/** What it looks like, and what looks like it in one case or the other: `code+code=code+code+code`. */
+/** Look-alikes, as `TARGET=CODE+CODE`: each code point on the right resembles the text on the left, in upper or lower case. */
 export const LOOKS =
   '21=2d51 24=586 27=5d9+7f4+7f5+144a+a78c+16f51+16f52+1e94b 27+27=5f2 27+62=253 27+64=257 27+70=1a5 27+74=1ad ' +
   '27+79=1b4 2a+2a=156f 2b=1429+1540+16869 2c=a4f9+16f53 2d=1bf3+aa7d 2e=660+6f0+a4f8+abec 2e+2c=a4fb 2e+2e=a4fa ' +
@@ -252,7 +252,7 @@ export const LOOKS =
   '251d7=251e4 25864=25871 2659d=265a8 266b8=266b9 26b60=26b6b 26c25=31f68 26c36=26d06 26ea4=26f69 277f1=277f5 ' +
   '29475=29477 29994=299b4 29fe3=29ff2';
 
-/** What looks like something else in the case in which it is shown only. */
+/** Like `LOOKS`, for characters that resemble the target only in the given case, as the small Greek nu resembles `v`. */
 export const LOOKS_AS_SHOWN =
   '62+304=411 62+314=253 64+6c=256 64+314=257 66+326=191 6a=575 6b+314=199 6e+329=3b7 70+314=1a5 72=433+ab81 72+27=491 ' +
   '72+335=24d+493 73=1bd 74+314=1ad 75=3c5 76=3bd 79+314=1b4 2202+335=f0';

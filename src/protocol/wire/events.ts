@@ -19,10 +19,7 @@ export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
 const EventTexts = textsTo(MAX_RUN);
 const NOT_MESSAGES = 'only messages may be grouped into a run of several events';
 
-/**
- * An event in the form in which it is sent to one reader. For a direct conversation, `room` is `@` followed by the
- * other person's nick.
- */
+/** An event in the form in which it is sent to one reader. For a direct conversation, `room` is `@` followed by the other person's nick. */
 export type WireEvent = ChatEvent;
 
 /** An optional number. Undefined is encoded as 0. */

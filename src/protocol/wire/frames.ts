@@ -223,10 +223,7 @@ export const FromServer = union(
     leads: flag,
     /** Whether the server sees a live leader with a majority. */
     majority: flag,
-    /**
-     * Whether this cluster has served clients before. Then a restarted balancer waits only for a majority of the servers, not
-     * for all.
-     */
+    /** Whether this cluster has served clients before. Then a restarted balancer waits only for a majority of the servers, not for all. */
     established: flag,
     clients: count,
     padding: Padding,

@@ -114,10 +114,7 @@ const HealthReply = typed('HealthReply', {
   backups: listOf(BackupHealth, MAX_BACKUP_SUBJECTS),
 });
 
-/**
- * A digest of the sender's chat state, sent to all servers every second. After the same rounds all of them must have the same
- * state.
- */
+/** A digest of the sender's chat state, sent to all servers every second. After the same rounds all of them must have the same state. */
 const StateDigest = typed('StateDigest', {
   /** The digest is of the state after all rounds below this one. */
   round: count,

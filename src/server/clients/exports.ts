@@ -22,15 +22,10 @@ import { ALL_TARGETS, indexKey, withEdits } from '../../store/history/target-ind
 import type { ServerContext } from '../state/context';
 import { viewOf } from '../state/delivery';
 
-/**
- * One read scans at most this many history blocks to find the person's next message, and then at most as many again to
- * fill the page.
- */
+/** One read scans at most this many history blocks to find the person's next message, and then at most as many again to fill the page. */
 const PAGE_BLOCKS = 64;
 const ONLY_EDITS = { ...ALL_TARGETS, others: 0n };
-/**
- * While a scan finds no messages, the client is sent an empty page this often, so that its request does not time out.
- */
+/** While a scan finds no messages, the client is sent an empty page this often, so that its request does not time out. */
 const PROGRESS_MS = 10_000;
 
 /**
@@ -44,9 +39,7 @@ export interface Scan {
   hasLoss: boolean;
 }
 
-/**
- * Returns the scan for an export request. If the client asks for the same page again, its previous scan is continued.
- */
+/** Returns the scan for an export request. If the client asks for the same page again, its previous scan is continued. */
 export function scanFor(request: ExportRequest, previous: Scan | undefined, nowMs: number): Scan {
   const pageOf = ({ grant, from }: ExportRequest) => `${grant} ${from.room} ${from.index}`;
   const same = previous && pageOf(previous.request) === pageOf(request) ? previous : undefined;

@@ -39,10 +39,7 @@ type Store = Pick<ServerContext, 'chat' | 'history'>;
  */
 const MAX_LOOKUPS = 128;
 
-/**
- * The part of a command that needs resolving: its text, and the `index` of the message that it answers, edits or
- * follows.
- */
+/** The part of a command that needs resolving: its text, and the `index` of the message that it answers, edits or follows. */
 interface Post {
   readonly room: WhichRoom;
   readonly text: string;

@@ -39,10 +39,7 @@ import type { ServerContext } from '../state/context';
 export const MAX_COUNTED_BYTES = 4 * 1024 * 1024;
 /** Decoding a run of events costs about as much as reading this many bytes. */
 const RUN_BYTES = 128;
-/**
- * Upper bounds on the encoded size of a sidebar row (without its name, topic and message indexes), and of one message
- * index.
- */
+/** Upper bounds on the encoded size of a sidebar row (without its name, topic and message indexes), and of one message index. */
 const ROW_BYTES = 128;
 const INDEX_BYTES = 8;
 

@@ -296,9 +296,7 @@ export class Sync {
     return isVisitor && scope !== person ? 'visitors' : budgetOwnerOf(chat, person);
   }
 
-  /**
-   * Queues feeds for a refresh that counts against the query budget of this subscriber, or of its owner if it is a bot.
-   */
+  /** Queues feeds for a refresh that counts against the query budget of this subscriber, or of its owner if it is a bot. */
   private enqueue(client: AssignedClient, feeds: readonly Feed[]): void {
     const { session } = client;
     const budgetOwner = this.budgetOwnerFor(client);

@@ -55,9 +55,7 @@ interface Checkpoint {
   walk: SnapshotWalk | undefined;
   /** The events since the previous checkpoint; undefined if there are none, or once they are written. */
   events: Events | undefined;
-  /**
-   * Whether the checkpoint is due because the log has grown enough, and not only because of an erasure or a request.
-   */
+  /** Whether the checkpoint is due because the log has grown enough, and not only because of an erasure or a request. */
   readonly isFull: boolean;
   /** The event position of the previous checkpoint that was due to the log's size. */
   readonly since: number;

@@ -26,10 +26,7 @@ import { call, unlessDamaged } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
 
-/**
- * If committed rounds are still missing this many milliseconds after the start, the server logs advice for the
- * operator.
- */
+/** If committed rounds are still missing this many milliseconds after the start, the server logs advice for the operator. */
 const GAP_MS = 10_000;
 /**
  * The ID prefix of the disk event which reports that the disks of all servers were reverted to an older state. The
@@ -59,9 +56,7 @@ export class DiskEventReports {
   private wantsCheckpoint = false;
   /** The position and log time of the last event when this process started, and the wall-clock time of that start. */
   private start = { position: 0, time: 0, wallMs: 0 };
-  /**
-   * Describes the committed rounds that were missing from the disk at the start; undefined once they have been fetched.
-   */
+  /** Describes the committed rounds that were missing from the disk at the start; undefined once they have been fetched. */
   private gap: { readonly text: string; warnAtMs: number } | undefined;
   private incarnation: number;
 
@@ -124,9 +119,7 @@ export class DiskEventReports {
     this.onRepair(`found ${name} damaged, and replaces it with a new snapshot`);
   }
 
-  /**
-   * Reports a revert if a client has seen more events than the log has, which proves that all servers were rolled back.
-   */
+  /** Reports a revert if a client has seen more events than the log has, which proves that all servers were rolled back. */
   onApplied(entries: readonly Entry[], { opened }: Applied): void {
     const { options } = this.context;
     for (const { assignment, refusal } of opened) {

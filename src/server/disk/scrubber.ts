@@ -56,10 +56,7 @@ export class Scrubber {
     });
   }
 
-  /**
-   * Checks that the latest snapshot still exists. A server cannot start without it, and can replace it only while
-   * running.
-   */
+  /** Checks that the latest snapshot still exists. A server cannot start without it, and can replace it only while running. */
   private lookForSnapshot(): void {
     const name = this.checkpoints.latest?.file.name;
     if (name === undefined || name === this.missingSnapshot) return;

@@ -3,11 +3,11 @@
  * folder has a permit file, because an empty folder could also be a volume that is not mounted (ADR 72).
  *
  * Servers restored from a backup agree on a new log ID at their first start (ADR 27), and Paxos is paused until then.
- * Each data folder has a random ID, called `disk` here and "name" in this overview:
+ * Each data folder has a random ID, which the code calls `disk`.
  *
- *   NoLogId(disk) ─▶ everybody      announces that this data folder was restored, with the folder's random name
- *   the lowest ID of a majority     commits the first round by itself: the log ID, with the names of these folders
- *   RequestValue ─▶ Values          a server that finds the name of its folder there commits the round, too
+ *   NoLogId(disk) ─▶ everybody      announces that this data folder was restored, with the folder's ID
+ *   lowest server ID of a majority  commits the first round by itself: the log ID, with the IDs of these folders
+ *   RequestValue ─▶ Values          a server that finds its folder's ID in that round commits the round, too
  *
  * A server that starts later joins the log that a majority has (peer-logs.ts).
  *
@@ -58,10 +58,7 @@ export class Bootstrap {
     return isRestored(this.context.chat.logId) && this.context.view().servers.length > 1;
   }
 
-  /**
-   * Whether this server has no data, may not bootstrap a cluster, and has found no log to join. It then ignores its
-   * peers.
-   */
+  /** Whether this server has no data, may not bootstrap a cluster, and has found no log to join. It then ignores its peers. */
   get lacksPermit(): boolean {
     return !this.hasPermit && this.logs.logId === '' && this.context.view().incarnation === 0;
   }

@@ -32,10 +32,7 @@ export class Divergence {
   private readonly digests: (Omit<Digests, 'digest'> & { digest(): string })[] = [];
   /** The running digest of the rounds' values since the last checkpoint. */
   private values = new Digest();
-  /**
-   * The state digests received from peers that are ahead of this server. Each is compared once this server has reached
-   * the same round.
-   */
+  /** The state digests received from peers that are ahead of this server. Each is compared once this server has reached the same round. */
   private readonly waiting = new Map<ServerId, StateDigest>();
   /** The latest round at which each peer had the same state. */
   private readonly equalAt = new Map<ServerId, Round>();

@@ -10,17 +10,11 @@ import type { ServerContext } from '../state/context';
 
 /** How long to avoid a peer that did not respond or has a damaged copy of a file, as a multiple of the request timeout. */
 const BACKOFF_TIMEOUTS = 6;
-/**
- * A stalled download moves to another peer only after this many request timeouts, because moving restarts the file from
- * the beginning.
- */
+/** A stalled download moves to another peer only after this many request timeouts, because moving restarts the file from the beginning. */
 const STALL_TIMEOUTS = 6;
 /** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
 const MAX_WRONG_COPIES = 4;
-/**
- * No further chunk is requested while this many are waiting to be written, because the disk may be slower than the
- * network.
- */
+/** No further chunk is requested while this many are waiting to be written, because the disk may be slower than the network. */
 export const MAX_UNWRITTEN_CHUNKS = 16;
 
 /** The download of one file. */
@@ -285,9 +279,7 @@ export class Sources {
     return this.freeAtMs.size;
   }
 
-  /**
-   * Whether `peers` includes every current peer. Comparing counts would be wrong, because the members may have changed.
-   */
+  /** Whether `peers` includes every current peer. Comparing counts would be wrong, because the members may have changed. */
   areAllIn(peers: readonly number[]): boolean {
     return [...this.freeAtMs.keys()].every((peer) => peers.includes(peer));
   }

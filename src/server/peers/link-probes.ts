@@ -26,10 +26,7 @@ export class LinkProbes {
     return this.context.nowMs() < this.untilMs;
   }
 
-  /**
-   * Starts or extends a probe because of a local event, such as a client's request. The next tick tells the other
-   * servers.
-   */
+  /** Starts or extends a probe because of a local event, such as a client's request. The next tick tells the other servers. */
   onOwnReason(): void {
     this.hasReason = true;
     this.prolong();

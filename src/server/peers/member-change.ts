@@ -21,10 +21,7 @@ export type NextStep =
   | { readonly type: 'done'; readonly generation: number; readonly members: readonly number[] };
 
 export class ChangeOfMembers {
-  /**
-   * The cluster's number of committed rounds at the previous poll. A new server that has reached it counts as caught
-   * up.
-   */
+  /** The cluster's number of committed rounds at the previous poll. A new server that has reached it counts as caught up. */
   private goal = Number.POSITIVE_INFINITY;
 
   constructor(

@@ -25,10 +25,7 @@ export class Members {
   /** The protocol version that the data folder's format is known to be marked with. */
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
-  /**
-   * When the server last checked whether it is receiving the log (`warnIfLost`), and how many rounds were committed
-   * then.
-   */
+  /** When the server last checked whether it is receiving the log (`warnIfLost`), and how many rounds were committed then. */
   private lastCheck: { readonly atMs: number; readonly committed: number } | undefined;
   private hasWarned = false;
 

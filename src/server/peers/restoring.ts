@@ -24,9 +24,7 @@ import { Fetching, Sources } from './fetching';
 
 /** How long to wait before asking a peer again that had no newer snapshot, as a multiple of the request timeout. */
 const BACKOFF_TIMEOUTS = 6;
-/**
- * If no peer has an intact copy of a file, the pause between attempts doubles each time, up to this many milliseconds.
- */
+/** If no peer has an intact copy of a file, the pause between attempts doubles each time, up to this many milliseconds. */
 const MAX_PAUSE_MS = 600_000;
 
 interface Job {
@@ -184,10 +182,7 @@ export class Restoring {
     this.fetching.add(requested.map(({ file }) => file));
   }
 
-  /**
-   * Ends all repairs of damaged files when the last peer has left the cluster, since nobody can supply the files any
-   * more.
-   */
+  /** Ends all repairs of damaged files when the last peer has left the cluster, since nobody can supply the files any more. */
   private onAlone(): void {
     const names = [...this.damaged.keys()];
     this.damaged.clear();

@@ -1,7 +1,4 @@
-/**
- * Builds the mails for the gateway that sends them (ADR 82). next-push.ts decides when an e-mail address has a
- * notification due.
- */
+/** Builds the mails for the gateway that sends them (ADR 82). next-push.ts decides when an e-mail address has a notification due. */
 
 import { isCurrent, MailService, TransactionalMails } from '../../chat/features/notifications/mail-state';
 import type { ContactMethod, PushNotification } from '../../chat/features/notifications/push';

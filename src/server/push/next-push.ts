@@ -120,9 +120,7 @@ export function isLost(chat: ChatState, actor: Actor, notification: PushNotifica
   return isOver || !mayReadIt || (isMuted && !allowsUrgent(chat, person.key));
 }
 
-/**
- * For how many more milliseconds the person counts as active in a client. Ordinary pushes are held back for that long.
- */
+/** For how many more milliseconds the person counts as active in a client. Ordinary pushes are held back for that long. */
 function activeMs(chat: ChatState, { active }: Subscriber, time: number): number {
   return active.on && chat.sessions.get(active.session)?.online ? leftOf(active.at + ACTIVE_MS - time, ACTIVE_MS) : 0;
 }

@@ -1,7 +1,4 @@
-/**
- * Finds the contact methods to notify of new messages. Each message already records which people it notifies
- * (chat/notify.ts).
- */
+/** Finds the contact methods to notify of new messages. Each message already records which people it notifies (chat/notify.ts). */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
 import { MailSettings } from '../../chat/features/notifications/mail-state';

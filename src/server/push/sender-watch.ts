@@ -10,10 +10,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../state/context';
 
 export class SenderWatch {
-  /**
-   * When the sending gateway was last known to be alive. Time during which this server cannot observe it does not count
-   * as silence.
-   */
+  /** When the sending gateway was last known to be alive. Time during which this server cannot observe it does not count as silence. */
   private aliveMs: number;
 
   /**

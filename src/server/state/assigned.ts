@@ -41,9 +41,7 @@ export interface AttachedGateway {
   heardMs: number;
 }
 
-/**
- * The requests that a client sends along with its `login` to save a round trip: a read of missed events, and commands.
- */
+/** The requests that a client sends along with its `login` to save a round trip: a read of missed events, and commands. */
 export type FirstRequests = Pick<LoginRequest, 'after' | 'groups'>;
 
 export interface AssignedClient {
@@ -52,10 +50,7 @@ export interface AssignedClient {
   readonly via: { readonly gateway: AttachedGateway; readonly channel: number } | undefined;
   /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
-  /**
-   * Whether to ignore the client's next `greet`, because the response to its `prelogin` already contained the
-   * challenge.
-   */
+  /** Whether to ignore the client's next `greet`, because the response to its `prelogin` already contained the challenge. */
   skipsNextGreet: boolean;
   /** Rate limit for the client's attempts to open a session. */
   opens: TokenBucket | undefined;

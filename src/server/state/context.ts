@@ -54,19 +54,14 @@ export interface ServerCoreOptions {
   readonly balancerKey: () => string;
   /** The web app's configured URL. Passkeys work there even if they were created at another port. */
   readonly url?: string | undefined;
-  /**
-   * The chat's previous host name. Passkeys that were created under that name work only while it is configured here.
-   */
+  /** The chat's previous host name. Passkeys that were created under that name work only while it is configured here. */
   readonly formerHost?: string | undefined;
   /** The configured URLs that the signature of a login through a gateway may cover, the most common one first. */
   readonly loginUrls?: (() => readonly string[]) | undefined;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   readonly signIn?: SignInRules | undefined;
-  /**
-   * How long the scrubber takes to read all files once, in milliseconds; undefined if the server keeps its data in
-   * memory.
-   */
+  /** How long the scrubber takes to read all files once, in milliseconds; undefined if the server keeps its data in memory. */
   readonly scrubMs?: number | undefined;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
   readonly limits: Pick<Limits, 'paxos' | 'chat' | 'server' | 'transport'>;

@@ -110,10 +110,7 @@ export class FileWork {
     this.drive(work, then, () => then(undefined), giveUp);
   }
 
-  /**
-   * Like `runOnce`, but for work that reads a file known to be damaged. Read errors are thrown into the work, and start
-   * no repair.
-   */
+  /** Like `runOnce`, but for work that reads a file known to be damaged. Read errors are thrown into the work, and start no repair. */
   salvage<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
     this.drive(work, then, () => then(undefined), undefined);
   }
@@ -136,9 +133,7 @@ export class FileWork {
     else running.wait(file);
   }
 
-  /**
-   * Call this when a damaged file has been replaced or is no longer needed. Restarts the work that was waiting for it.
-   */
+  /** Call this when a damaged file has been replaced or is no longer needed. Restarts the work that was waiting for it. */
   onRepaired(file: string): void {
     this.lost.delete(file);
     this.restart(file);

@@ -18,9 +18,7 @@ export interface StoredServer {
   readonly erased?: string | undefined;
   /** Whether the folder contains the file `founding-permit`, which allows the server to bootstrap a new cluster. */
   readonly mayBootstrap: boolean;
-  /**
-   * Describes the committed rounds that are in neither the snapshot nor the log, if any. Only a peer can supply them.
-   */
+  /** Describes the committed rounds that are in neither the snapshot nor the log, if any. Only a peer can supply them. */
   readonly gap?: string | undefined;
   /** The contents of the files `scrubbed` (the scrubber's position) and `incidents` (disk events still to report). */
   readonly scrubbed?: string | undefined;
@@ -49,7 +47,7 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
 type Start = Pick<StoredServer, 'snapshot' | 'missing'>;
 const NO_SNAPSHOT: Start = { snapshot: undefined, missing: [] };
 
-/** Chooses the snapshot that the server starts from: the newest usable one after which the stored log has no missing rounds. */
+/** Chooses the snapshot that the server starts from: the newest usable one that is not older than the log's first round. */
 async function startOf(storage: Storage, log: StoredState): Promise<Start | Bad> {
   const files = new Set(await storage.names('history'));
   let bad = 'there is none';
@@ -81,9 +79,7 @@ export function endOf({ accepted }: StoredState, from: number): number {
   return end;
 }
 
-/**
- * An error text that names the first committed round at or after `from` that the log lacks; undefined if it has all.
- */
+/** An error text that names the first committed round at or after `from` that the log lacks; undefined if it has all. */
 export function gapIn(log: StoredState, from: number): string | undefined {
   const end = endOf(log, from);
   return end < log.state.committed ? `the journal is damaged, and lacks the committed round ${end}` : undefined;

@@ -37,9 +37,7 @@ export interface Repair {
   readonly keptUntilMs: number | undefined;
   /** The result of replaying the rounds that follow a lost round; undefined if no round is lost. */
   readonly replayed: Replayed | undefined;
-  /**
-   * Whether the repair starts from a backup that ends before the local log begins, so the history in between is lost.
-   */
+  /** Whether the repair starts from a backup that ends before the local log begins, so the history in between is lost. */
   readonly dropsHistory: boolean;
   /** When the last backup was made, in epoch milliseconds; 0 if none is recorded. */
   readonly lastBackupMs: number;
@@ -240,9 +238,7 @@ function refuseOtherChat(
   );
 }
 
-/**
- * Prepares to resume from the backup's snapshot. Copies its segments into the folder, replacing damaged local copies.
- */
+/** Prepares to resume from the backup's snapshot. Copies its segments into the folder, replacing damaged local copies. */
 async function startFrom({ files, snapshot }: RepairSource, log: StoredState, storage: Storage): Promise<Start> {
   await mendSegments(storage, snapshot, files);
   const check = await finish(checkSegments(snapshot), storage);

@@ -43,9 +43,7 @@ const HARMLESS = [...MARKERS, NO_OP.type, 'close'];
 
 /** A message that the replay could not apply, for example because its room or its author's session was created in a lost round. */
 export interface UnappliedMessage {
-  /**
-   * The name of the message's room, as far as it is known. `isPublic` says whether that room exists and is open to all.
-   */
+  /** The name of the message's room, as far as it is known. `isPublic` says whether that room exists and is open to all. */
   readonly room: string;
   readonly isPublic: boolean;
   /** The author's nick; '' if it is unknown. */
@@ -59,9 +57,7 @@ export interface Replayed {
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly lostRounds: number;
-  /**
-   * The number of messages and other commands known to be lost, counted from gaps in the sessions' sequence numbers.
-   */
+  /** The number of messages and other commands known to be lost, counted from gaps in the sessions' sequence numbers. */
   readonly lostCommands: number;
   /**
    * How many commands after a lost round were dropped because they refer to a message whose number may have shifted.
@@ -190,9 +186,7 @@ class Replay {
     return (inner && command.type === 'once' ? { ...command, command: inner } : asPlain(command)) ?? NO_OP;
   }
 
-  /**
-   * Whether a command refers to a message that was posted after a lost round, and whose number may therefore be wrong.
-   */
+  /** Whether a command refers to a message that was posted after a lost round, and whose number may therefore be wrong. */
   private namesDoubtful(session: string, command: GroupCommand | Command): boolean {
     const {
       type,

@@ -15,10 +15,7 @@ import { type KeptFile, withNumber } from '../journal/storage';
 
 /** A part file is stored in up to this many identical copies. Their file names differ only in the copy number. */
 export const PART_COPIES = 2;
-/**
- * The minimum and maximum size of a part file, as multiples of `partBytes`. A part's last row may take it over the
- * maximum.
- */
+/** The minimum and maximum size of a part file, as multiples of `partBytes`. A part's last row may take it over the maximum. */
 const MIN_FACTOR = 1 / 2;
 const MAX_FACTOR = 4;
 
@@ -42,9 +39,7 @@ export interface PartOptions {
   readonly earlier: readonly SnapshotPart[];
 }
 
-/**
- * Writes the part files of a snapshot durably. The rows after each list's last part go into the snapshot file itself.
- */
+/** Writes the part files of a snapshot durably. The rows after each list's last part go into the snapshot file itself. */
 export function* writeParts({ lists }: ChatImage, options: PartOptions): Work<readonly SnapshotPart[]> {
   const parts: SnapshotPart[] = [];
   for (const { name: list, row } of TABLES) {
@@ -72,10 +67,7 @@ export function copiesOf({ name }: KeptFile): readonly string[] {
   return Array.from({ length: PART_COPIES }, (_, copy) => withNumber(name, copy));
 }
 
-/**
- * Finds a copy of a part file that matches its hash, trying the given one first. Undefined if both are missing or
- * damaged.
- */
+/** Finds a copy of a part file that matches its hash, trying the given one first. Undefined if both are missing or damaged. */
 export function* intactCopyOf(part: KeptFile): Work<KeptFile | undefined> {
   for (const name of new Set([part.name, ...copiesOf(part)]))
     if (yield* call('hasItsHash', name)) return { ...part, name };

@@ -20,10 +20,7 @@ export interface Borrowed {
   readonly holes: readonly Hole[];
 }
 
-/**
- * Collects the deletions that a history records, so that recovering from an earlier copy does not bring deleted
- * messages back.
- */
+/** Collects the deletions that a history records, so that recovering from an earlier copy does not bring deleted messages back. */
 export function* deletionsIn(segments: readonly SegmentInfo[]): Work<Erasure> {
   const messages = new Map<string, StoredErasure['messages'][number]>();
   const authors = new Map<number, StoredErasure['authors'][number]>();

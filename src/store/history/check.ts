@@ -17,10 +17,7 @@ export interface HistoryCheck {
   /** The placeholders in the history that stand for messages which an earlier repair could not recover. */
   readonly lost: readonly { readonly position: number; readonly messages: number }[];
   readonly damaged: readonly SegmentInfo[];
-  /**
-   * How many bytes of the damaged segments are still readable. A lower value in a later check shows that the damage has
-   * grown.
-   */
+  /** How many bytes of the damaged segments are still readable. A lower value in a later check shows that the damage has grown. */
   readonly salvageable: number;
   /** The ranges of missing messages. */
   readonly holes: readonly Hole[];

@@ -177,10 +177,7 @@ function* withReplacedTexts(
   return found;
 }
 
-/**
- * The position of the first event in a segment that belongs to the room or index `key` and satisfies `isWanted`; 0 if
- * none does.
- */
+/** The position of the first event in a segment that belongs to the room or index `key` and satisfies `isWanted`; 0 if none does. */
 function* firstPosition(
   history: History,
   info: SegmentInfo,

@@ -67,9 +67,7 @@ export type SegmentInfo = Of<typeof SegmentInfo>;
 
 /** One room's events within a segment file or an in-memory batch. They are read one chunk at a time. */
 export interface RoomPart {
-  /**
-   * A cache key that begins with the file's name and a space. Undefined for an in-memory batch, which can still change.
-   */
+  /** A cache key that begins with the file's name and a space. Undefined for an in-memory batch, which can still change. */
   readonly id?: string;
   readonly chunks: number;
   /** The last chunk that begins at or before `position`, or 0 if there is none. */

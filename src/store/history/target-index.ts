@@ -14,13 +14,9 @@ import { changeMessages, type EventRun } from '../../chat/values/events';
 import { replyDetailsIn } from '../../chat/values/replies';
 import { Texts } from '../../chat/values/text';
 
-/**
- * Edits, reactions and replies are indexed by the message that they refer to. One index covers this many consecutive messages.
- */
+/** Edits, reactions and replies are indexed by the message that they refer to. One index covers this many consecutive messages. */
 export const INDEXED_MESSAGES = 64;
-/**
- * An index of reactions and replies keeps this many latest events per author, so that one person cannot evict everyone else's.
- */
+/** An index of reactions and replies keeps this many latest events per author, so that one person cannot evict everyone else's. */
 export const MAX_OF_AUTHOR = 256;
 /** The maximum number of reactions and replies indexed for one range of messages, over all authors. */
 export const MAX_INDEXED = 16_384;

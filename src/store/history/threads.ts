@@ -18,10 +18,7 @@ import {
 import { hashOf } from './segment';
 import { INDEXED_MESSAGES, indexKey, threadKey } from './target-index';
 
-/**
- * Everything needed to read the threads of one room: its history, how far its messages have expired, and a filter for
- * deleted content.
- */
+/** Everything needed to read the threads of one room: its history, how far its messages have expired, and a filter for deleted content. */
 export interface RoomView extends Pick<PageQuery, 'room' | 'floor'> {
   /** The index of the last message that has expired under the retention limit. */
   readonly floorIndex?: number;

@@ -190,10 +190,7 @@ export class KeptFiles {
     return isWhole;
   }
 
-  /**
-   * Reads a file, with zeros in place of unreadable or missing bytes up to its correct size. Undefined if it does not
-   * exist.
-   */
+  /** Reads a file, with zeros in place of unreadable or missing bytes up to its correct size. Undefined if it does not exist. */
   private async contentOf(path: string, bytes: number): Promise<Buffer | undefined> {
     const file = await this.openIfExists(path);
     return file && Buffer.concat([(await using(file, () => readAround(file, 0, bytes))).bytes], bytes);
@@ -316,9 +313,7 @@ export class KeptFiles {
 
 class DamagedChunk extends Error {}
 
-/**
- * Whether the error means that a file does not exist or has an unreadable sector. Both are handled as a missing file.
- */
+/** Whether the error means that a file does not exist or has an unreadable sector. Both are handled as a missing file. */
 function isMissing(error: unknown): boolean {
   return errorCode(error) === 'ENOENT' || isUnreadable(error);
 }

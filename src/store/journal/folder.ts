@@ -67,10 +67,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/**
- * Whether a folder entry is server data. Quarantined data, the search index, the lock, the bootstrap permit and
- * `lost+found` are not.
- */
+/** Whether a folder entry is server data. Quarantined data, the search index, the lock, the bootstrap permit and `lost+found` are not. */
 export function isOfServer(entry: string): boolean {
   return !['lost+found', LOCK, SEARCH, PERMIT, UNFINISHED].includes(entry) && !isAside(entry);
 }

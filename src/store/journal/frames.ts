@@ -51,10 +51,7 @@ export interface FileKey {
   readonly sum: number;
 }
 
-/**
- * A journal frame with a valid checksum: its sequence number, the content of the whole file, and its offsets in the
- * file.
- */
+/** A journal frame with a valid checksum: its sequence number, the content of the whole file, and its offsets in the file. */
 export interface Frame {
   readonly number: number;
   readonly bytes: Buffer;

@@ -260,9 +260,7 @@ export class Journal {
     await this.lastWriteMarker?.close();
   }
 
-  /**
-   * Whether a journal file still has all its frames. Unless `isThorough`, only its seed and its last frame are checked.
-   */
+  /** Whether a journal file still has all its frames. Unless `isThorough`, only its seed and its last frame are checked. */
   private async isOnDisk(part: Part, isThorough: boolean): Promise<boolean> {
     const read = async (from: number, to: number) => (await this.bytesOf(part.name, from, to, isThorough)).bytes;
     if (isThorough) return framesIn(await read(0, part.end), part).length === part.frames;

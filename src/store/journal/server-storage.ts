@@ -135,9 +135,7 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
   }
 }
 
-/**
- * Opens a folder of immutable files for reading without locking it. Use it only for files that no writer will remove.
- */
+/** Opens a folder of immutable files for reading without locking it. Use it only for files that no writer will remove. */
 export function openUnlocked(folder: string): Storage {
   return new ServerStorage(new FolderDisk(folder, 'r'), folder);
 }

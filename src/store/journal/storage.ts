@@ -9,9 +9,7 @@ import type { DurableWrite, StoredState } from '../../paxos/effects';
 export interface StorageIdentity {
   readonly cluster: string;
   readonly server: number;
-  /**
-   * The IDs of the cluster's initial members, ascending. They never change, because the stored state depends on them.
-   */
+  /** The IDs of the cluster's initial members, ascending. They never change, because the stored state depends on them. */
   readonly members: readonly number[];
 }
 

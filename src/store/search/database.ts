@@ -21,9 +21,7 @@ import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;
-/**
- * Older versions of SQLite keep erased words in the file, despite `secure-delete` (findings/sqlite-secure-delete.sh).
- */
+/** Older versions of SQLite keep erased words in the file, despite `secure-delete` (findings/sqlite-secure-delete.sh). */
 const MIN_SQLITE = '3.55.0';
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */
@@ -43,9 +41,7 @@ const HASH_BYTES = 8 * 1024 * 1024;
 const WAL_BYTES = 4 * 1024 * 1024;
 /** Removing words from an FTS5 table costs about this many times as much as adding them. */
 const REMOVAL_COST = 64;
-/**
- * This many consecutive messages of a room share one search token, which is used to find the row of an edited message.
- */
+/** This many consecutive messages of a room share one search token, which is used to find the row of an edited message. */
 const GROUP_MESSAGES = 64;
 
 // `secure_delete` overwrites deleted data. WAL mode needs exclusive locking here, because this build has no shared memory.

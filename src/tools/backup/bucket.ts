@@ -53,10 +53,7 @@ export class Bucket implements Destination {
   /** Says where the credentials come from, for use in error messages. */
   private readonly origin: string;
 
-  /**
-   * Credentials in the environment override those in the recovery file. If neither has any, AWS profiles and roles are
-   * tried.
-   */
+  /** Credentials in the environment override those in the recovery file. If neither has any, AWS profiles and roles are tried. */
   constructor(private readonly recovery: Recovery) {
     const { env } = process;
     const [bucket = '', ...folders] = recovery.to.slice('s3://'.length).split('/').filter(Boolean);

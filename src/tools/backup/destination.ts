@@ -30,9 +30,7 @@ export interface Destination {
   list(): Promise<Map<string, Listed>>;
   /** @returns undefined if the object is missing or unreadable */
   read(name: string): Promise<Uint8Array | undefined>;
-  /**
-   * Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object.
-   */
+  /** Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object. */
   write(name: string, content: Uint8Array): Promise<void>;
   remove(key: string): Promise<void>;
 }

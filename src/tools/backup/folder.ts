@@ -270,9 +270,7 @@ export async function eraseAll(files: Storage, chat: ChatMachine, history: Histo
   chat.lastErasure = NEVER_ERASED;
 }
 
-/**
- * Writes a snapshot from which a restored cluster can start. `size` (log bytes applied) is 0, because that cluster's log is new.
- */
+/** Writes a snapshot from which a restored cluster can start. `size` (log bytes applied) is 0, because that cluster's log is new. */
 export function keepSnapshot(
   files: Storage,
   chat: ChatMachine,

@@ -20,9 +20,7 @@ export interface Copied {
   readonly server: number;
   /** The total size of the fetched files and rounds. */
   readonly fetchedBytes: number;
-  /**
-   * A description of the data that the backup lacks because no server has an intact copy; undefined if it is complete.
-   */
+  /** A description of the data that the backup lacks because no server has an intact copy; undefined if it is complete. */
   readonly lost: string | undefined;
 }
 

@@ -140,10 +140,7 @@ export async function withScratch<Result>(use: (folder: string) => Promise<Resul
   }
 }
 
-/**
- * Downloads a restore point's files, and skips unreadable ones. `Backup.load` reports those, and a repair can use the
- * rest.
- */
+/** Downloads a restore point's files, and skips unreadable ones. `Backup.load` reports those, and a repair can use the rest. */
 async function download({ destination }: RestorePoints, { files }: Index, folder: string, progress: Progress) {
   for (const [at, name] of files.entries()) {
     progress(`reading file ${at + 1} of ${files.length}`);
@@ -161,9 +158,7 @@ function inScratch<Result>(folder: string, act: () => Result): Result {
   }
 }
 
-/**
- * Replays a restore point's rounds, and saves the result as the snapshot of `backup`, which already holds its files.
- */
+/** Replays a restore point's rounds, and saves the result as the snapshot of `backup`, which already holds its files. */
 async function replayRestorePoint(
   points: RestorePoints,
   chosen: Chosen,

@@ -194,10 +194,7 @@ export class RestorePoints {
     return name;
   }
 
-  /**
-   * Adds a restore point, whose objects must already be written. It sorts as the newest even if the clock has gone
-   * back.
-   */
+  /** Adds a restore point, whose objects must already be written. It sorts as the newest even if the clock has gone back. */
   async add(nowMs: number, manifest: Manifest): Promise<RestorePoint> {
     const timeMs = Math.max(Math.floor(nowMs), (this.all.at(-1)?.timeMs ?? 0) + 1);
     const name = `${RESTORE_POINTS}/${new Date(timeMs).toISOString().replaceAll(':', '-')}`;

@@ -178,10 +178,7 @@ export class Source {
     return { first, values: [...values, ...rest], status, tip, wallMs };
   }
 
-  /**
-   * Returns the values of a range of rounds. Those already in the log's tail are reused, and only earlier ones are
-   * fetched.
-   */
+  /** Returns the values of a range of rounds. Those already in the log's tail are reused, and only earlier ones are fetched. */
   async valuesIn({ start, end }: Rounds, { first, values }: LogTail): Promise<readonly Buffer[]> {
     const earlier = await this.valuesBetween(start, Math.min(end, first));
     return [...earlier, ...values.slice(Math.max(start - first, 0), Math.max(end - first, 0))];

@@ -50,9 +50,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   const linked = await linkedPositions(chat, segments, backup);
   const paging = chat.table(UrgentMessages).find('state', 'waiting');
   const waitingSince = new Map(paging.map((row) => [messageKey(row), row.postedAt]));
-  /**
-   * For each thread whose first message has expired, the earliest reply, which becomes the thread's root in the export.
-   */
+  /** For each thread whose first message has expired, the earliest reply, which becomes the thread's root in the export. */
   const newRoots = new Map<string, number>();
   for (const segment of segments) {
     for (const run of await runsIn(segment, backup)) {
@@ -131,10 +129,7 @@ async function runsIn(segment: SegmentInfo, backup: Backup): Promise<readonly Ev
     .sort((a, b) => a.position - b.position);
 }
 
-/**
- * The log positions that `synod://` links point to. An import assigns new positions, and needs the old ones to correct
- * the links.
- */
+/** The log positions that `synod://` links point to. An import assigns new positions, and needs the old ones to correct the links. */
 async function linkedPositions(chat: ChatMachine, segments: readonly SegmentInfo[], backup: Backup) {
   const linked = new Set<number>();
   const scan = (text: string) => {
@@ -241,9 +236,7 @@ function credentialOf({ owner, expiry, usesLeft, kind, since, lastUse, ...row }:
   return { ...row, kind: kind as (typeof LASTING_KINDS)[number], ...spent, since: iso(since), lastUse: iso(lastUse) };
 }
 
-/**
- * The export fields for a person's e-mail address and single sign-on. The refresh token is a secret, and is left out.
- */
+/** The export fields for a person's e-mail address and single sign-on. The refresh token is a secret, and is left out. */
 function signOnOf(chat: ChatMachine, key: PersonKey) {
   const address = chat.table(EmailAddresses).get(key)?.id;
   const linked = chat.table(Identities).get(key);

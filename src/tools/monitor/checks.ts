@@ -18,10 +18,7 @@ import type { BalancerInfo } from '../../protocol/wire/frames';
 import type { Probe, ServerStatus } from '../../protocol/wire/peer';
 import { type Finding, ok, problem, type Verdict, warning } from './findings';
 
-/**
- * A disk with less than this share free gets a warning. It is a problem if the free space is also below
- * `MIN_FREE_BYTES`.
- */
+/** A disk with less than this share free gets a warning. It is a problem if the free space is also below `MIN_FREE_BYTES`. */
 const LOW_SHARE = 0.1;
 const MIN_FREE_BYTES = 1024 ** 3;
 /**
@@ -30,10 +27,7 @@ const MIN_FREE_BYTES = 1024 ** 3;
  */
 const SOON_MS = 14 * 86_400_000;
 const SOON_SHARE = 1 / 5;
-/**
- * A continuous backup is overdue after this many of its intervals without a success, plus `SLOW_RUN_MS` in case a
- * backup is just slow.
- */
+/** A continuous backup is overdue after this many of its intervals without a success, plus `SLOW_RUN_MS` in case a backup is just slow. */
 const MISSED_BACKUPS = 3;
 const SLOW_RUN_MS = 60_000;
 

@@ -1,7 +1,4 @@
-/**
- * Validates the cards of imported messages and edits. An import bypasses the chat's commands, so it must apply their
- * rules itself.
- */
+/** Validates the cards of imported messages and edits. An import bypasses the chat's commands, so it must apply their rules itself. */
 
 import { CARD_DETAILS, type CardDetails, textOfAlert } from '../../../chat/values/alerts';
 import { refuseCards, textOfCards } from '../../../chat/values/cards';

@@ -1,7 +1,4 @@
-/**
- * Gives every imported person a way to sign in: single sign-on by their e-mail address, or else a personal invitation
- * link.
- */
+/** Gives every imported person a way to sign in: single sign-on by their e-mail address, or else a personal invitation link. */
 
 import { endedGuests } from '../../../chat/features/accounts/guest-end-dates';
 import { LINK_MS } from '../../../chat/features/accounts/invitations';

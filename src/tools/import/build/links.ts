@@ -64,10 +64,7 @@ export class ExportedLinks {
     if (earlier && position) this.targets.set(earlier, { room, position });
   }
 
-  /**
-   * Rewrites the links in a text. A link whose target is missing is made invalid, as its old position would lead to
-   * another message.
-   */
+  /** Rewrites the links in a text. A link whose target is missing is made invalid, as its old position would lead to another message. */
   rewrite(text: string, from: RoomRef, chat: NewChat): string {
     return text.replace(MESSAGE_LINK, (_, name, earlier) => {
       const target = this.targets.get(Number(earlier));

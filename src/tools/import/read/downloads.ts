@@ -14,9 +14,7 @@ const MAX_REDIRECTS = 5;
 const MAX_ATTEMPTS = 4;
 const MAX_PAUSE_MS = 5 * 60_000;
 const TIMEOUT_MS = 10 * 60_000;
-/**
- * After this many failed downloads in a row, a host is no longer tried, so that an import without a network ends soon.
- */
+/** After this many failed downloads in a row, a host is no longer tried, so that an import without a network ends soon. */
 const MAX_FAILURES = 4;
 
 export const TOO_LARGE = 'too large; for files, raise limits.fileBytes';

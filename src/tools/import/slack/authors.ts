@@ -1,9 +1,7 @@
 /** Determines the author of each message in a Slack export, and the author's name. Pure. */
 import * as z from 'zod';
 
-/**
- * An optional string. Invalid values become undefined instead of failing the import, as old and third-party exports have them.
- */
+/** An optional string. Invalid values become undefined instead of failing the import, as old and third-party exports have them. */
 export const maybeText = z.string().min(1).optional().catch(undefined);
 export const flag = z.boolean().nullish();
 export const SLACKBOT = 'USLACKBOT';

@@ -30,10 +30,7 @@ const USERS_FILE = /^((?:[^/]+\/)*)(?:org_)?users\.json$/;
  * because an uploaded file may also be named like a date.
  */
 const DAY_FILE = /^(?!__uploads\/\w+\/)(.+)\/\d{4}-\d\d-\d\d\.json$/;
-/**
- * Captures a workspace's folder in the export of a Slack Enterprise Grid, where each workspace has its own lists of
- * users and channels.
- */
+/** Captures a workspace's folder in the export of a Slack Enterprise Grid, where each workspace has its own lists of users and channels. */
 const WORKSPACE_FILE = /^(teams\/[^/]+\/)channels\.json$/;
 /** Matches the files that macOS adds to folders and archives. */
 const MACOS_FILE = /(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$)/;

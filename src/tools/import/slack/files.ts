@@ -91,10 +91,7 @@ export class SlackFiles {
   }
 }
 
-/**
- * Why a file's copy in the export is unusable, if it is. When a download fails, slackdump saves an empty file or
- * Slack's sign-in page.
- */
+/** Why a file's copy in the export is unusable, if it is. When a download fails, slackdump saves an empty file or Slack's sign-in page. */
 function refuseCopy(copy: ArchiveFile, { bytes, maxBytes }: Download, type: string): string | undefined {
   if (copy.bytes > maxBytes) return TOO_LARGE;
   if (copy.bytes === 0) return 'empty in the export';

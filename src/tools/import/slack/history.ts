@@ -59,10 +59,7 @@ interface Context {
   readonly report: ImportReport;
 }
 
-/**
- * Converts one channel's messages to records. The `id` of each resulting message is its Slack timestamp in
- * microseconds.
- */
+/** Converts one channel's messages to records. The `id` of each resulting message is its Slack timestamp in microseconds. */
 export class ChannelHistory {
   /** A checksum of each imported message by its ID, to recognize one that the export has twice. */
   private readonly imported = new Map<number, number>();
