@@ -89,8 +89,8 @@ for (let size = 0; size !== names.size; ) {
   names = new Set([...names].filter((one) => [...caseless(one)].every((part) => names.has(part))));
 }
 /**
- * The code points into which the allowed characters decompose (NFD). They are used to find characters, such as ligatures, that are not
- * allowed themselves but normalize to allowed ones.
+ * The decomposed parts of allowed characters. They identify the input, such as ligatures, that normalizes to a valid
+ * name.
  */
 const parts = new Set([...names].flatMap((one) => [...one.normalize('NFD')]));
 const read = old.filter(
@@ -138,8 +138,7 @@ function unite(one: string, other: string): boolean {
 
 const single = (text: string) => points(text).length === 1;
 /**
- * All characters that names may contain. Capitals come first: if two look-alike rules conflict, the earlier one wins, and capitals are
- * the more easily confused.
+ * All characters of names, capitals first. If two resemblances conflict, the first wins, and capitals are more alike.
  */
 const all = [...new Set([...names].flatMap((one) => [...decomposed(one)]))].sort(
   (a, b) =>
@@ -243,28 +242,28 @@ process.stdout.write(`/**
  * https://www.unicode.org/license.txt.
  */
 
-/** The code points allowed in names, in hexadecimal, by the ISO 15924 code of their script. Some belong to several scripts. */
+/** The code points allowed in names, in hexadecimal, for each script (by ISO 15924 code). Some belong to several scripts. */
 export const SCRIPTS: { readonly [Code: string]: string } = {
 ${ofScripts.map(([code, list = '']) => `  ${code}:\n${wrapped(list).replaceAll(/^/gm, '  ')},`).join('\n')}
 };
 
-/** The code points that a name may combine with any script. */
+/** The code points that are allowed in names of any script, such as the ASCII digits. */
 export const COMMON =
 ${wrapped(ranges(common))};
 
-/** Code points that names cannot contain, but that are accepted as input because normalisation (NFKC) may turn them into valid ones. */
+/** Code points that names cannot contain, but that are accepted as input because normalisation (NFKC) can turn them into valid ones. */
 export const READ =
 ${wrapped(ranges(read))};
 
-/** The code point of the digit zero in each decimal numbering system. */
+/** The code point of the digit zero in each set of decimal digits that names may contain. */
 export const ZEROS =
 ${wrapped(zeros.map((point) => point.toString(16)).join(' '))};
 
-/** Groups of look-alikes: a text, and the characters that resemble it in upper or lower case. Format: \`code+code=code+code+code\`. */
+/** Look-alikes, as \`TARGET=CODE+CODE\`: each code point on the right resembles the text on the left, in upper or lower case. */
 export const LOOKS =
 ${wrapped(groups(looks).join(' '))};
 
-/** Further groups of look-alikes, which apply only to the exact character and not to its other case. */
+/** Like \`LOOKS\`, for characters that resemble the target only in the given case, as the small Greek nu resembles \`v\`. */
 export const LOOKS_AS_SHOWN =
 ${wrapped(groups(shown).join(' '))};
 `);

@@ -60,7 +60,7 @@ export class Replica {
   private lastWriteMs = 0;
 
   /**
-   * @param stored everything that `persist` effects of this server wrote; undefined: nothing
+   * @param stored everything that this server's `persist` effects have written; undefined if nothing was written
    * @throws PaxosError `bad-options`, `bad-state`
    */
   constructor(options: ReplicaOptions, stored: StoredState | undefined) {
@@ -169,7 +169,8 @@ export class Replica {
 
   /**
    * Commits a value as the next round, without a vote. Use it only to seed a new log: every server must have committed the same
-   * value before it receives any message. Does nothing if the disk has lost the next round, whose value is chosen already.
+   * value before it receives any message. Does nothing if that round was committed before and then lost to disk
+   * damage, because its value is already chosen.
    */
   beginWith(value: Uint8Array, nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
@@ -196,10 +197,7 @@ export class Replica {
     return this.finish();
   }
 
-  /**
-   * Reports that the connection to a peer opened or closed. Calling this is optional, but it speeds up elections and
-   * catching up.
-   */
+  /** Reports that the connection to a peer opened or closed. Calling this is optional, but it speeds up elections and catching up. */
   onConnectionChange(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
     this.context.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
@@ -308,7 +306,8 @@ export class Replica {
     if (memory.standing === 'new' && (senderGeneration(message) ?? 0) > 0)
       memory.become('recovering', memory.incarnation);
     if ('committed' in message) this.notePeerCommitted(from, message.committed);
-    // `beat` 0 means that the sender has no leader after a membership change. It may need this server's vote, so catch up now.
+    // An `Alive` with `beat` 0 means that the sender has had no leader since a membership change. Electing one may need
+    // this server's vote, so catch up now.
     if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
     if (requestId === undefined) return;
     outbox.reply(from, requestId, { type: 'Values', from: committed, values: [], committed, first: log.first });
@@ -362,8 +361,9 @@ export class Replica {
       case 'Forward':
         return this.onForward(from, message, requestId);
       case 'Recover':
-        // The sender is starting, so show it as not voting. Without a leader there are no heartbeat replies to update
-        // that status, so it is shown as a voter again only once it stands for election.
+        // The sender is starting up, so show it as not voting in status displays. While there is no leader, no
+        // heartbeat replies update that status, so the sender is shown as a voter again only once it stands for
+        // election.
         if (this.election.followed.server === 0) this.notePeerServing(from, 0, false);
         this.identity.onRecover(from, message, requestId);
         return this.onVectorChanged();
@@ -480,9 +480,7 @@ export class Replica {
     peer.voting = voting;
   }
 
-  /**
-   * Learns from a message which servers have lost state. Call it before counting votes or promises, so stale ones are dropped.
-   */
+  /** Learns from a message which servers have lost state. Call it before counting votes or promises, so stale ones are dropped. */
   private merge(vector: CrashVector): void {
     if (this.context.memory.merge(vector)) this.onVectorChanged();
   }
@@ -499,10 +497,7 @@ export class Replica {
     this.election.stepDownIfDeposed();
   }
 
-  /**
-   * When this leader sent the Accept for the last round in this vote message; undefined if that round is no longer in
-   * flight.
-   */
+  /** When this leader sent the Accept for the last round in this vote message; undefined if that round is no longer in flight. */
   private newestSentMs({ rounds }: Accepted): number | undefined {
     const last = rounds.at(-1);
     return last && this.proposer.sentInFlightMs(last.to);

@@ -26,29 +26,28 @@ import { call, unlessDamaged } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 import type { Checkpoints } from './checkpoints';
 
-/**
- * If committed rounds are still missing this many milliseconds after the start, the server logs advice for the
- * operator.
- */
+/** If committed rounds are still missing this many milliseconds after the start, the server logs advice for the operator. */
 const GAP_MS = 10_000;
 /**
- * The ID prefix of the disk event that all servers were reverted. Only a client that has seen a longer log reveals it.
+ * The ID prefix of the disk event which reports that the disks of all servers were reverted to an older state. The
+ * servers notice this only when a client connects that has seen more events than the log has.
  */
 const REVERT_OF_ALL = 'revert of all ';
 
 export class DiskEventReports {
   /**
-   * The disk events that are not in the log yet. An event about the last copy of some data stays here until an admin
-   * acknowledges it. That protects the copy after a restart, when an erasure may resume before the event has been
-   * replayed from the log.
+   * The disk events that are not in the log yet. An event which says that a quarantined file may be the last copy of
+   * lost data stays here longer, until an admin acknowledges it. Erasures spare the file while the event is listed
+   * here. The log alone would not protect it, because after a restart an erasure may resume before the event is
+   * replayed.
    */
   private pending: readonly DiskEvent[];
   /** The current content of the file `incidents`, which preserves `pending` across a restart. */
   private note: string;
   private dueMs = 0;
   /**
-   * The names of the segments of which no server has an intact copy. `survey` tracks the count of the messages lost
-   * with them.
+   * The names of the history segments of which no server has an intact copy. `survey` says whether the messages that
+   * were lost with them still have to be counted.
    */
   private readonly lost = new Set<string>();
   private survey: 'done' | 'due' | 'running' = 'done';
@@ -57,9 +56,7 @@ export class DiskEventReports {
   private wantsCheckpoint = false;
   /** The position and log time of the last event when this process started, and the wall-clock time of that start. */
   private start = { position: 0, time: 0, wallMs: 0 };
-  /**
-   * Describes the committed rounds that were missing from the disk at the start; undefined once they have been fetched.
-   */
+  /** Describes the committed rounds that were missing from the disk at the start; undefined once they have been fetched. */
   private gap: { readonly text: string; warnAtMs: number } | undefined;
   private incarnation: number;
 
@@ -88,7 +85,8 @@ export class DiskEventReports {
   }
 
   /**
-   * Whether this server's quarantine folder may hold the last copy of lost data. Erasures must then keep that folder.
+   * Whether this server's quarantine folder, where damaged files are set aside, may hold the only remaining copy of
+   * data that the cluster has lost. An erasure of deleted text must then leave that folder alone.
    */
   get hasLastCopy(): boolean {
     return this.pending.some(isAboutLastCopy);
@@ -110,7 +108,7 @@ export class DiskEventReports {
   /** Call when no server can supply a damaged file. */
   onLost(name: string): void {
     if (isSegment({ name })) {
-      // A damaged file can get worse, so count the lost messages again once in each cycle of the scrubber.
+      // The damage to a file can spread, so count its lost messages again once per cycle of the scrubber (scrubber.ts).
       const isStale =
         this.context.nowMs() - this.surveyedAtMs >= (this.context.options.scrubMs ?? Number.POSITIVE_INFINITY);
       if (!this.lost.has(name) || isStale) this.survey = 'due';
@@ -121,9 +119,7 @@ export class DiskEventReports {
     this.onRepair(`found ${name} damaged, and replaces it with a new snapshot`);
   }
 
-  /**
-   * Reports a revert if a client has seen more events than the log has, which proves that all servers were rolled back.
-   */
+  /** Reports a revert if a client has seen more events than the log has, which proves that all servers were rolled back. */
   onApplied(entries: readonly Entry[], { opened }: Applied): void {
     const { options } = this.context;
     for (const { assignment, refusal } of opened) {
@@ -141,9 +137,9 @@ export class DiskEventReports {
     // Ignore unusable devices, and rollbacks caused by `synod verify --repair`, which has already reported what it
     // lost.
     if (!device || !chat.isUsable(device) || !epoch || epochs.some(({ id }) => id.startsWith(REPAIR_EPOCH))) return;
-    // After a revert, clients that saw the old log keep reconnecting for weeks, and must not each cause a report. An
-    // acknowledged revert is followed by a new report only if the client's position conflicts with an epoch that began
-    // since this process started.
+    // After a revert, clients that saw the old log keep reconnecting for weeks, and must not each cause a report. Once
+    // an admin has acknowledged a revert, report another only if the events that the client has seen conflict with a
+    // part of the log (an epoch) that began after this process started.
     const isSinceStart = epoch.from > this.start.position;
     const known = isSinceStart ? this.open : [...chat.table(DiskEvents).rows(), ...this.pending];
     if (known.some(({ id }) => id.startsWith(REVERT_OF_ALL))) return;

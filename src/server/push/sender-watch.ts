@@ -10,13 +10,13 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../state/context';
 
 export class SenderWatch {
-  /**
-   * When the sending gateway was last known to be alive. Time during which this server cannot observe it does not count
-   * as silence.
-   */
+  /** When the sending gateway was last known to be alive. Time during which this server cannot observe it does not count as silence. */
   private aliveMs: number;
 
-  /** @param isServing false while this server lags, because the sender may then have moved to another server unnoticed */
+  /**
+   * @param isServing returns false while this server lags behind the log. Silence does not count then, because the
+   * gateway may have moved to another server without this server knowing
+   */
   constructor(
     private readonly context: ServerContext,
     private readonly isServing: () => boolean,

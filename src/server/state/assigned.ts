@@ -1,4 +1,7 @@
-/** The clients that balancers have assigned to this server, indexed by assignment, session and person. */
+/**
+ * The clients that balancers have assigned to this server, indexed by assignment, session and person. An assignment is
+ * the number that a balancer gives to one client's connection to one server.
+ */
 import type { Scope } from '../../chat/rules/feature';
 import type { PersonKey, SessionId } from '../../chat/values/ids';
 import { addTo, removeFrom } from '../../lib/multimap';
@@ -29,15 +32,16 @@ export interface AttachedGateway {
   readonly session: SessionId;
   readonly channels: Map<number, AssignedClient>;
   readonly outbox: ToGateway[];
-  /** The hosted clients that were resumed after the gateway moved, and still need their standard subscriptions. */
+  /**
+   * The gateway's clients that were resumed after it moved to this server, and are not yet subscribed again to their
+   * settings and the chat's branding.
+   */
   toSubscribe: AssignedClient[];
   /** When the gateway's last heartbeat arrived. */
   heardMs: number;
 }
 
-/**
- * The requests that a client sends along with its `login` to save a round trip: a read of missed events, and commands.
- */
+/** The requests that a client sends along with its `login` to save a round trip: a read of missed events, and commands. */
 export type FirstRequests = Pick<LoginRequest, 'after' | 'groups'>;
 
 export interface AssignedClient {
@@ -46,10 +50,7 @@ export interface AssignedClient {
   readonly via: { readonly gateway: AttachedGateway; readonly channel: number } | undefined;
   /** The challenge that the client must sign to open a session; undefined until it requests one. */
   nonce: Uint8Array | undefined;
-  /**
-   * Whether to ignore the client's next `greet`, because the response to its `prelogin` already contained the
-   * challenge.
-   */
+  /** Whether to ignore the client's next `greet`, because the response to its `prelogin` already contained the challenge. */
   skipsNextGreet: boolean;
   /** Rate limit for the client's attempts to open a session. */
   opens: TokenBucket | undefined;
@@ -72,8 +73,8 @@ export interface AssignedClient {
   /** Whether the client has subscribed to changes of its sidebar. */
   watchesSidebar: boolean;
   /**
-   * The scope of each query that the client subscribes to (sync.ts). `lastSyncId` is the ID of the request that listed
-   * them.
+   * For each query that the client subscribes to, the scope (such as a room or a person) that its result depends on;
+   * see sync.ts. `lastSyncId` is the ID of the client's latest subscription request.
    */
   readonly scopes: Map<string, Scope>;
   lastSyncId: number;

@@ -54,19 +54,14 @@ export interface ServerCoreOptions {
   readonly balancerKey: () => string;
   /** The web app's configured URL. Passkeys work there even if they were created at another port. */
   readonly url?: string | undefined;
-  /**
-   * The chat's previous host name. Passkeys that were created under that name work only while it is configured here.
-   */
+  /** The chat's previous host name. Passkeys that were created under that name work only while it is configured here. */
   readonly formerHost?: string | undefined;
   /** The configured URLs that the signature of a login through a gateway may cover, the most common one first. */
   readonly loginUrls?: (() => readonly string[]) | undefined;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   readonly signIn?: SignInRules | undefined;
-  /**
-   * How long the scrubber takes to read all files once, in milliseconds; undefined if the server keeps its data in
-   * memory.
-   */
+  /** How long the scrubber takes to read all files once, in milliseconds; undefined if the server keeps its data in memory. */
   readonly scrubMs?: number | undefined;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
   readonly limits: Pick<Limits, 'paxos' | 'chat' | 'server' | 'transport'>;
@@ -80,8 +75,8 @@ export interface ServerContext {
   readonly files: FileWork;
   readonly queries: QueryQueue;
   /**
-   * Rate limits the checks of commands (message-checks.ts). It is separate from `queries`, so that no post waits for a
-   * query.
+   * Queues and rate limits the lookups that commands need before they are proposed (message-checks.ts). It is separate
+   * from `queries`, so that a post never waits for a query.
    */
   readonly checks: QueryQueue;
   readonly clients: AssignedClients;
@@ -136,7 +131,10 @@ export type ServerEffect =
     }
   /** Send one message to all of these clients. Each balancer receives a single copy and fans it out. */
   | { readonly type: 'toClients'; readonly to: readonly Addressee[]; readonly message: ServerMessage }
-  /** Send a frame. One that ends an assignment goes to that assignment's balancer; any other to `balancer`, or to all if unset. */
+  /**
+   * Send a frame to balancers. A frame about one client goes to that client's balancer. Any other frame goes to
+   * `balancer`, or to all balancers if that is unset.
+   */
   | { readonly type: 'toBalancer'; readonly frame: ServerFrame; readonly balancer?: number }
   /** Call `ServerCore.wake` after this time. */
   | { readonly type: 'wake'; readonly afterMs: number }

@@ -18,9 +18,7 @@ export interface StoredServer {
   readonly erased?: string | undefined;
   /** Whether the folder contains the file `founding-permit`, which allows the server to bootstrap a new cluster. */
   readonly mayBootstrap: boolean;
-  /**
-   * Describes the committed rounds that are in neither the snapshot nor the log, if any. Only a peer can supply them.
-   */
+  /** Describes the committed rounds that are in neither the snapshot nor the log, if any. Only a peer can supply them. */
   readonly gap?: string | undefined;
   /** The contents of the files `scrubbed` (the scrubber's position) and `incidents` (disk events still to report). */
   readonly scrubbed?: string | undefined;
@@ -41,15 +39,15 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   if (!('bad' in start)) return { ...notes, ...start, log, gap: gapIn(log, start.snapshot?.round ?? 0) };
   const gap = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${start.bad}`;
   if (!mayHaveGaps(log.state)) throw new StorageError('corrupt', gap);
-  // The journal still has every promise and vote, so the server can keep it. The rounds that only the damaged snapshots
-  // covered are fetched from a peer, like any other missing rounds.
+  // No snapshot is usable, but the journal still has every Paxos promise and vote, so the server can keep the journal.
+  // The rounds that only the damaged snapshots covered are fetched from a peer, like any other missing rounds.
   return { ...notes, ...NO_SNAPSHOT, log: { ...log, first: 0 }, gap };
 }
 
 type Start = Pick<StoredServer, 'snapshot' | 'missing'>;
 const NO_SNAPSHOT: Start = { snapshot: undefined, missing: [] };
 
-/** Chooses the snapshot that the server starts from: the newest usable one that the stored log continues. */
+/** Chooses the snapshot that the server starts from: the newest usable one that is not older than the log's first round. */
 async function startOf(storage: Storage, log: StoredState): Promise<Start | Bad> {
   const files = new Set(await storage.names('history'));
   let bad = 'there is none';
@@ -81,9 +79,7 @@ export function endOf({ accepted }: StoredState, from: number): number {
   return end;
 }
 
-/**
- * An error text that names the first committed round at or after `from` that the log lacks; undefined if it has all.
- */
+/** An error text that names the first committed round at or after `from` that the log lacks; undefined if it has all. */
 export function gapIn(log: StoredState, from: number): string | undefined {
   const end = endOf(log, from);
   return end < log.state.committed ? `the journal is damaged, and lacks the committed round ${end}` : undefined;

@@ -17,10 +17,7 @@ export interface HistoryCheck {
   /** The placeholders in the history that stand for messages which an earlier repair could not recover. */
   readonly lost: readonly { readonly position: number; readonly messages: number }[];
   readonly damaged: readonly SegmentInfo[];
-  /**
-   * How many bytes of the damaged segments are still readable. A lower value in a later check shows that the damage has
-   * grown.
-   */
+  /** How many bytes of the damaged segments are still readable. A lower value in a later check shows that the damage has grown. */
   readonly salvageable: number;
   /** The ranges of missing messages. */
   readonly holes: readonly Hole[];
@@ -64,7 +61,10 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
   };
-  /** Records a gap if the room's next event says that more messages precede it (`messagesBefore`) than were found. */
+  /**
+   * Records a range of missing messages if the room's next event says that more messages precede it (`messagesBefore`)
+   * than the check has found so far.
+   */
   const onNext = (room: string, messagesBefore: number, next: Moment) => {
     const after = reachedIn(room);
     if (messagesBefore > after.messages)

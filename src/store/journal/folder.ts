@@ -67,10 +67,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/**
- * Whether a folder entry is server data. Quarantined data, the search index, the lock, the bootstrap permit and
- * `lost+found` are not.
- */
+/** Whether a folder entry is server data. Quarantined data, the search index, the lock, the bootstrap permit and `lost+found` are not. */
 export function isOfServer(entry: string): boolean {
   return !['lost+found', LOCK, SEARCH, PERMIT, UNFINISHED].includes(entry) && !isAside(entry);
 }
@@ -102,7 +99,7 @@ export async function writeNote(disk: Disk, note: Note, text?: string): Promise<
   await disk.syncFolder('');
 }
 
-/** The content of owner.json, or undefined if it is missing or unusable. @throws never */
+/** The content of owner.json, or undefined if that file is missing or unusable. Never throws. */
 export async function ownerOf(disk: Disk): Promise<FolderOwner | undefined> {
   return readOwner(disk, '').catch(() => undefined);
 }

@@ -107,7 +107,8 @@ export async function permitBootstrap(folder: string): Promise<void> {
   if (!(await isFree(folder))) return;
   try {
     makeFolder(folder, BY_UMASK);
-    // Several processes may do this at once, so the file is not created exclusively, as `writeNote` would.
+    // Do not use `writeNote`: it creates the file exclusively, which would fail when several processes write the permit
+    // at once.
     const text = 'This server may bootstrap a new cluster. It then deletes this file.\n';
     fs.writeFileSync(path.join(folder, PERMIT), text, { flush: true });
     await syncDirectory(folder);
@@ -134,9 +135,7 @@ export async function openFiles(folder: string, mode: 'read' | 'write'): Promise
   }
 }
 
-/**
- * Opens a folder of immutable files for reading without locking it. Use it only for files that no writer will remove.
- */
+/** Opens a folder of immutable files for reading without locking it. Use it only for files that no writer will remove. */
 export function openUnlocked(folder: string): Storage {
   return new ServerStorage(new FolderDisk(folder, 'r'), folder);
 }

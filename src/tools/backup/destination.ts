@@ -22,7 +22,7 @@ export interface Listed {
 
 /** Each method throws an `ExitError` if the destination cannot be used. */
 export interface Destination {
-  /** The address, for messages. */
+  /** The destination's path or URL, for use in messages to the user. */
   readonly place: string;
   /** The key under which an object is stored. A restore point's manifest is stored under its plain name. */
   keyOf(name: string): string;
@@ -30,9 +30,7 @@ export interface Destination {
   list(): Promise<Map<string, Listed>>;
   /** @returns undefined if the object is missing or unreadable */
   read(name: string): Promise<Uint8Array | undefined>;
-  /**
-   * Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object.
-   */
+  /** Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object. */
   write(name: string, content: Uint8Array): Promise<void>;
   remove(key: string): Promise<void>;
 }

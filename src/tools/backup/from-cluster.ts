@@ -20,9 +20,7 @@ export interface Copied {
   readonly server: number;
   /** The total size of the fetched files and rounds. */
   readonly fetchedBytes: number;
-  /**
-   * A description of the data that the backup lacks because no server has an intact copy; undefined if it is complete.
-   */
+  /** A description of the data that the backup lacks because no server has an intact copy; undefined if it is complete. */
   readonly lost: string | undefined;
 }
 
@@ -48,8 +46,8 @@ class Copy {
   /** The segments already verified, so that a retry need not read them again. */
   private readonly verified = new Set<string>();
   /**
-   * The pairs of server and segment for which a fetch has failed. A segment counts as lost once every server has failed
-   * to supply it and one further attempt has failed too.
+   * The pairs of server and history segment for which a download has failed. A segment counts as lost once it has
+   * failed at every server, and then fails once more.
    */
   private readonly failed = new Set<string>();
 

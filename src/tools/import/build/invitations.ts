@@ -1,7 +1,4 @@
-/**
- * Gives every imported person a way to sign in: single sign-on by their e-mail address, or else a personal invitation
- * link.
- */
+/** Gives every imported person a way to sign in: single sign-on by their e-mail address, or else a personal invitation link. */
 
 import { endedGuests } from '../../../chat/features/accounts/guest-end-dates';
 import { LINK_MS } from '../../../chat/features/accounts/invitations';
@@ -28,7 +25,10 @@ interface InvitationOptions {
   readonly oidc: Pick<OidcConfig, 'domains' | 'required'> | undefined;
 }
 
-/** Adds the one-time codes to the chat. @returns the links as CSV, and the lines that explain them */
+/**
+ * Creates a one-time invitation code for each imported person who needs one.
+ * @returns the invitation links as CSV, and lines of text that explain them to the user
+ */
 export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc }: InvitationOptions) {
   const me = [...chat.admins].find((key) => key === chat.personOf(device));
   const isAllowed = (email: string) =>

@@ -1,4 +1,4 @@
-/** Downloads files and photos from Slack into a folder, where a later run finds those that are complete. */
+/** Downloads files and photos from Slack into a folder. If the import is run again, it reuses the downloads that were completed. */
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -14,9 +14,7 @@ const MAX_REDIRECTS = 5;
 const MAX_ATTEMPTS = 4;
 const MAX_PAUSE_MS = 5 * 60_000;
 const TIMEOUT_MS = 10 * 60_000;
-/**
- * After this many failed downloads in a row, a host is no longer tried, so that an import without a network ends soon.
- */
+/** After this many failed downloads in a row, a host is no longer tried, so that an import without a network ends soon. */
 const MAX_FAILURES = 4;
 
 export const TOO_LARGE = 'too large; for files, raise limits.fileBytes';
@@ -39,13 +37,13 @@ export interface Download {
 }
 
 export class Downloads {
-  /** Whether a download failed that may succeed in another run. */
+  /** Whether any download failed for a temporary reason, so that running the import again might get the file. */
   isIncomplete = false;
   private readonly failuresByHost = new Map<string, number>();
 
   constructor(private readonly options: DownloadOptions) {}
 
-  /** Why a download is not attempted; undefined if it is. */
+  /** Returns the reason for not attempting a download, or undefined if it should be attempted. */
   refuse({ url, bytes = 0, maxBytes }: Download): string | undefined {
     const address = URL.canParse(url) ? new URL(url) : undefined;
     if (!address || !isAtSlack(address)) return 'not stored at Slack';

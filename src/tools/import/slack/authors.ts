@@ -1,9 +1,7 @@
 /** Determines the author of each message in a Slack export, and the author's name. Pure. */
 import * as z from 'zod';
 
-/**
- * An optional string. Invalid values become undefined instead of failing the import, as old and third-party exports have them.
- */
+/** An optional string. Invalid values become undefined instead of failing the import, as old and third-party exports have them. */
 export const maybeText = z.string().min(1).optional().catch(undefined);
 export const flag = z.boolean().nullish();
 export const SLACKBOT = 'USLACKBOT';
@@ -108,8 +106,8 @@ export class Authors {
   }
 
   /**
-   * The author ID to use for a user in direct messages. A bot gets a separate account there, so that whoever revives it
-   * with `synod bot add` cannot read them.
+   * The author ID to use for a user in direct messages. A bot gets a separate account for these. Its main account can
+   * be reactivated with `synod bot add`, and whoever does that must not be able to read its direct messages.
    */
   inConversation(id: string): string {
     return this.bots.has(id) ? `${id}${AS}${this.nameOf(id) ?? id}-slack` : id;
