@@ -158,6 +158,8 @@ const SERVER_CONSTANTS = [
   ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'Subscription'],
   ...['Subscriber', 'PushNotification', 'NEW_NOTIFICATION', 'NOTIFIED_MESSAGE', 'Letter', 'MailService'],
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
+  // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
+  ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
 ];
 
 /**

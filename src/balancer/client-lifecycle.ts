@@ -7,6 +7,7 @@ import {
   PROBES_PER_TICK,
   RETRIES_PER_TICK,
 } from '../config/balancer-limits';
+import { backoff } from '../lib/backoff';
 import type { PeerKey } from '../protocol/transport/transport';
 import { type ClientFrame, refuseHello } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
@@ -145,7 +146,7 @@ export class ClientLifecycle {
     if (client.stalled) return;
     client.stalled = true;
     this.retryAtMs.set(client, nowMs + client.backoffMs);
-    client.backoffMs = Math.min(2 * client.backoffMs, LAST_RETRY_MS);
+    client.backoffMs = backoff(client.backoffMs, LAST_RETRY_MS);
     if (!this.flow.hasCaughtUp(client.account)) this.out.token(client.peer, 'check');
   }
 

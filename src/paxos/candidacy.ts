@@ -6,6 +6,7 @@
  *
  * This file tracks the candidate's requests, the replies and its time limit. election.ts owns the role itself.
  */
+import { backoff } from '../lib/backoff';
 import { type Ballot, compareBallots, type Round, type ServerId } from './ballot';
 import type { ReplicaContext } from './context';
 import type { AcceptedValue, CrashVector, PromiseMessage } from './messages';
@@ -181,7 +182,7 @@ export class CandidateTime {
   onTimeout(): void {
     if (this.sinceMs === undefined) return;
     this.sinceMs = undefined;
-    this.timeouts = Math.min(2 * this.timeouts, MAX_TIMEOUTS);
+    this.timeouts = backoff(this.timeouts, MAX_TIMEOUTS);
   }
 
   /** Sets the time limit to the duration of the election that just succeeded, but at least one election timeout. */

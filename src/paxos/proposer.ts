@@ -6,7 +6,9 @@
  * Invariant: the leader proposes one value for a round in its ballot. Before anything new it proposes again what
  * phase 1 found, with Nops in the gaps. At most `windowRounds` are proposed and not committed.
  */
+
 import { invariant } from '../lib/assert';
+import { backoff } from '../lib/backoff';
 import type { Acceptor } from './acceptor';
 import { Backlog, takeBatch } from './backlog';
 import { type Ballot, NO_BALLOT, type Round, type ServerId, sameBallot } from './ballot';
@@ -138,7 +140,7 @@ export class Proposer {
     const maxMs = MAX_TIMEOUTS * limits.electionTimeoutMs;
     for (let round = memory.committed; round < this.next; round += 1) {
       const flight = this.flight(round);
-      const lateMs = Math.min(maxMs, timeoutMs * 2 ** Math.min(flight.repeats, MAX_DOUBLINGS));
+      const lateMs = backoff(timeoutMs, maxMs, Math.min(flight.repeats, MAX_DOUBLINGS));
       const waitedMs = nowMs - flight.sentMs;
       const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
       if (waitedMs < lateMs && !wasMissed) continue;

@@ -7,8 +7,10 @@
  * on once. The child also has an IPC channel to the supervisor. When it closes, the supervisor is gone, for whatever
  * reason, and the child ends as well.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
+import { backoff } from '../../lib/backoff';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { announce, setLogFormat } from '../../lib/log';
@@ -230,12 +232,11 @@ const HEALTHY_AFTER_MS = 10_000;
 
 /** Exponential backoff for restarting a process that keeps crashing soon after its start. */
 export class RestartPause {
-  private nextMs = FIRST_PAUSE_MS;
+  private crashes = 0;
 
   /** @param ranMs how long the process ran @returns milliseconds */
   after(ranMs: number): number {
-    const pauseMs = ranMs >= HEALTHY_AFTER_MS ? FIRST_PAUSE_MS : this.nextMs;
-    this.nextMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
-    return pauseMs;
+    this.crashes = ranMs >= HEALTHY_AFTER_MS ? 1 : this.crashes + 1;
+    return backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS, this.crashes - 1);
   }
 }

@@ -7,6 +7,7 @@
  *      ▲                                                  │
  *      └──────────── the present one recovers ────────────┘
  */
+import { backoff } from '../../lib/backoff';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
 import type { RefusalReason } from '../../protocol/transport/security';
@@ -306,7 +307,7 @@ class Failover implements BalancerConnection {
   }
 
   private lengthenTimeout(tooFewTicks: number): void {
-    this.timeoutTicks = Math.min(2 * tooFewTicks, MAX_TIMEOUT_TICKS);
+    this.timeoutTicks = backoff(tooFewTicks, MAX_TIMEOUT_TICKS);
     this.slowMs = this.nowMs();
   }
 

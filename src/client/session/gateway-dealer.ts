@@ -2,8 +2,10 @@
  * Reaches the cluster through a gateway (gateway/web/web-connection.ts), for browsers and for terminals that reach no balancer.
  * Each dealer is a WebSocket that reconnects with backoff. Detecting silence and choosing a gateway is left to balancers.ts.
  */
+
 import type { ClientLimits } from '../../config/client-limits';
 import { attempt } from '../../lib/attempt';
+import { backoff } from '../../lib/backoff';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { Dealer, DialledGateway, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
 import { decodeClient, PROTOCOL_VERSION } from '../../protocol/wire/frames';
@@ -149,7 +151,7 @@ export class GatewayDealer implements Dealer {
     const { machine } = this.options;
     if (!this.isUp) this.options.onFailed?.();
     const pauseMs = this.pauseMs * (0.5 + freshRandom(machine).next());
-    this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
+    this.pauseMs = backoff(this.pauseMs, LONGEST_PAUSE_MS);
     this.disconnect(machine.timers.after(pauseMs, () => this.connect()));
   }
 

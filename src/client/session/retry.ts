@@ -1,4 +1,5 @@
 /** A retry timer with exponential backoff, and jitter so that clients do not all retry at the same moment. */
+import { backoff } from '../../lib/backoff';
 import type { Random } from '../../lib/prng';
 
 export class Retry {
@@ -31,7 +32,7 @@ export class Retry {
   /** Whether a retry is due. Returns true once per delay, and schedules the next one. */
   due(nowMs: number): boolean {
     if (nowMs < this.dueMs) return false;
-    this.pauseMs = Math.min(2 * this.pauseMs, this.maxMs);
+    this.pauseMs = backoff(this.pauseMs, this.maxMs);
     this.dueMs = nowMs + this.jittered();
     return true;
   }

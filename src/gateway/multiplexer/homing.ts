@@ -2,7 +2,9 @@
  * Decides when a gateway returns to the balancer and the servers of its own host (ADR 77). Failover takes it away from them. It
  * returns after they have been healthy for a time that doubles with each return that does not last.
  */
+
 import type { Balancers } from '../../client/session/balancers';
+import { backoff } from '../../lib/backoff';
 import type { ConnectionState, Dealer, Frames } from '../../protocol/transport/transport';
 import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
 
@@ -62,7 +64,7 @@ export class Homing {
   private onLeft(): void {
     this.leftMs = this.nowMs;
     const hasLasted = this.leftMs - this.returnedMs >= MAX_PROBATION_MS;
-    this.probationMs = hasLasted ? FIRST_PROBATION_MS : Math.min(2 * this.probationMs, MAX_PROBATION_MS);
+    this.probationMs = hasLasted ? FIRST_PROBATION_MS : backoff(this.probationMs, MAX_PROBATION_MS);
     const onConnectionChange = (state: ConnectionState) => {
       this.isProbeUp = state === 'up';
     };

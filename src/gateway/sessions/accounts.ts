@@ -7,6 +7,7 @@ import { createHmac, scrypt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fold } from '../../chat/values/names';
 import { isMadePassword } from '../../client/session/invitations';
+import { backoff } from '../../lib/backoff';
 import { setBounded } from '../../lib/bounded-map';
 import { type Machine, pause } from '../../lib/machine';
 import { addTo, removeFrom } from '../../lib/multimap';
@@ -89,8 +90,7 @@ export class FailedLogins {
       const waiter = isKnown ? pair : address;
       if (this.waiting.has(waiter)) return 'too-many';
       this.waiting.add(waiter);
-      const ms = Math.min(MAX_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
-      await pause(this.machine, ms);
+      await pause(this.machine, backoff(FIRST_WAIT_MS, MAX_WAIT_MS, over));
       this.waiting.delete(waiter);
     }
     const attempt: Promise<Verdict> = check()

@@ -13,6 +13,7 @@
  */
 
 import { areSameLog } from '../../chat/values/log-id';
+import { backoff } from '../../lib/backoff';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';
@@ -320,7 +321,7 @@ export class Restoring {
     damage.refusedBy = isCertain ? 'all' : 'some';
     // Peers that have sent damaged copies are in backoff. Pause for at least as long, or there would never be a peer
     // available to ask for a snapshot.
-    damage.pauseMs = isCertain ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
+    damage.pauseMs = isCertain ? backoff(damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
     damage.againAtMs = this.context.nowMs() + damage.pauseMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }

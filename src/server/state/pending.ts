@@ -13,11 +13,12 @@
 
 import type { PersonKey, SessionId } from '../../chat/values/ids';
 import type { PendingLimits } from '../../config/server-limits';
+import { backoff } from '../../lib/backoff';
 import { addCount } from '../../lib/multimap';
 import type { RateLimiter } from './rate-limiter';
 
-/** The retry backoff doubles at most this many times. */
-const MAX_DOUBLINGS = 4;
+/** The retry backoff grows to at most this multiple of the first timeout. */
+const MAX_BACKOFF_FACTOR = 16;
 /** A person's sessions and bots together may queue this multiple of one session's `pendingBytes`. */
 const PERSON_BYTES_FACTOR = 2;
 
@@ -239,7 +240,7 @@ export class Pending {
 
 /** How long a proposal may stay uncommitted after this many retries. */
 export function backoffMs(firstMs: number, retries: number): number {
-  return firstMs * 2 ** Math.min(retries, MAX_DOUBLINGS);
+  return firstMs * backoff(1, MAX_BACKOFF_FACTOR, retries);
 }
 
 function newSession(payer: PersonKey | undefined): PendingSession {

@@ -1,10 +1,13 @@
 /** Fetches the web app's version from the gateway, to detect an update, and networks that pass HTTP but block WebSockets. */
 
+import { backoff } from '../../lib/backoff';
+
 /** Max random delay before the version check. It spreads the load when all browsers reconnect at once after an update. */
 const SPREAD_MS = 3000;
 const PROBE_TIMEOUT_MS = 10_000;
 /** An unanswered version check is repeated with exponential backoff, within these bounds. */
-const RETRY_MS = { min: 5000, max: 300_000 };
+const MIN_RETRY_MS = 5000;
+const MAX_RETRY_MS = 300_000;
 /** WebSockets count as blocked after this many failures in a row while HTTP works. One failure may just be a gateway starting up. */
 const FAILURES = 2;
 
@@ -47,7 +50,7 @@ export class GatewayCheck {
   }
 
   private probeUntilAnswered(delayMs: number): void {
-    const retryMs = Math.min(Math.max(2 * delayMs, RETRY_MS.min), RETRY_MS.max);
+    const retryMs = Math.max(backoff(delayMs, MAX_RETRY_MS), MIN_RETRY_MS);
     clearTimeout(this.probeTimer);
     const timer = setTimeout(async () => {
       if (!(await this.probe()) && this.probeTimer === timer) this.probeUntilAnswered(retryMs);

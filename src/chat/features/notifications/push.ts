@@ -7,6 +7,7 @@
  * computed outside the state machine (server/push).
  */
 
+import { backoff } from '../../../lib/backoff';
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
 import { Alarms, alarmsOn, isAlarmOn } from '../../rules/alarms';
 import type { Application, Request } from '../../rules/application';
@@ -424,7 +425,7 @@ function afterPush(
   const { failures } = subscription;
   if (result === 'gone') return undefined;
   if (result === 'failed' && failures < MAX_FAILURES) {
-    const retryAt = time + Math.min(maxRetryMs, FIRST_RETRY_MS * 2 ** failures);
+    const retryAt = time + backoff(FIRST_RETRY_MS, maxRetryMs, failures);
     return { ...subscription, failures: failures + 1, retryAt };
   }
   // Match by time too: the next page for an urgent message has the same position, and may have replaced the reported

@@ -1,7 +1,9 @@
 /** Downloads files and photos from Slack into a folder, where a later run finds those that are complete. */
+
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { backoff } from '../../../lib/backoff';
 import { makeFolder } from '../../../lib/directories';
 import { inFolder } from '../../backup/folder';
 import { type ArchiveFile, fileOnDisk } from './archive';
@@ -85,7 +87,7 @@ export class Downloads {
       const result = await this.request(download, new URL(download.url)).catch(() => ({ retryAfterMs: 0 }));
       if (typeof result === 'string' || Buffer.isBuffer(result)) return result;
       if (attempt === MAX_ATTEMPTS) return FAILED;
-      await this.options.sleep(Math.min(result.retryAfterMs || 250 * 2 ** attempt, MAX_PAUSE_MS));
+      await this.options.sleep(Math.min(result.retryAfterMs, MAX_PAUSE_MS) || backoff(250, MAX_PAUSE_MS, attempt));
     }
   }
 
