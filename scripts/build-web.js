@@ -13,6 +13,7 @@ const { promisify } = require('node:util');
 const { brotliCompress, gzipSync } = require('node:zlib');
 const esbuild = require('esbuild');
 const ts = require('typescript');
+const { licencesOf } = require('./licences');
 
 const page = path.join(__dirname, '../src/web');
 const filesIn = (folder) => readdirSync(folder).map((name) => path.join(folder, name));
@@ -266,13 +267,6 @@ async function buildWebApp(outdir) {
     path.join(outdir, 'LICENSES.txt'),
     licencesOf(Object.keys({ ...metafile.inputs, ...others.metafile.inputs })),
   );
-}
-
-/** Returns the licence texts of the npm packages to which these source files belong. */
-function licencesOf(files) {
-  const folders = new Set(files.flatMap((file) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
-  const licences = [...folders].flatMap((folder) => filesIn(folder).filter((file) => /\/licen[cs]e[^/]*$/i.test(file)));
-  return licences.map((file) => `${file.replace(/.*node_modules\//, '')}\n\n${readFileSync(file, 'utf8')}`).join('\n');
 }
 
 /** Adds preload links to index.html, so that the browser requests all scripts of the first load at once. */

@@ -7,12 +7,14 @@ const { readFileSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { buildSync } = require('esbuild');
 const { dependencies } = require('../package.json');
+const { licencesOf } = require('./licences');
 
 const root = path.join(__dirname, '..');
 /**
- * The dependencies that are bundled, because they have many files and most commands load them. Unused code is dropped.
+ * The dependencies that are bundled, because they have many files. Most commands load commander and zod, and a server
+ * pauses while it loads SimpleWebAuthn. Unused code is dropped.
  */
-const INCLUDED = ['commander', 'zod'];
+const INCLUDED = ['@simplewebauthn/server', 'commander', 'zod'];
 
 /**
  * The entry points. The search worker must be beside the main program, which looks for it there. The two libraries
@@ -44,6 +46,8 @@ function bundle(outdir) {
     // Put chunks at the same folder depth as src/lib, so that paths relative to `__dirname` still lead to the root.
     chunkNames: 'program/[name]-[hash]',
     external: Object.keys(dependencies).filter((name) => !INCLUDED.includes(name)),
+    // Prefer a package's ES modules, from which unused code can be dropped.
+    mainFields: ['module', 'main'],
     bundle: true,
     splitting: true,
     metafile: true,
@@ -60,15 +64,14 @@ function bundle(outdir) {
     // Export plain values, because getters would slow down every call between files. So no module may use `export let`.
     footer: { js: 'module.exports = { ...module.exports };' },
   });
-  writeFileSync(path.join(outdir, 'program/LICENSES.txt'), INCLUDED.map(licenceOf).join('\n'));
+  writeFileSync(
+    path.join(outdir, 'program/LICENSES.txt'),
+    licencesOf(Object.keys(metafile.inputs).map((file) => path.join(root, file))),
+  );
 }
 
 /** Turns the export list of a shared file into an object. esbuild would define two getters for each name, at every start. */
 function exportValues(file) {
   const toObject = (list) => list.replace('export', 'module.exports =').replace(/([\w$]+) as ([\w$]+)/g, '$2: $1');
   writeFileSync(file, readFileSync(file, 'utf8').replace(/^export \{[^}]*\};$/m, toObject));
-}
-
-function licenceOf(name) {
-  return `${name}\n\n${readFileSync(path.join(path.dirname(require.resolve(name)), 'LICENSE'), 'utf8')}`;
 }

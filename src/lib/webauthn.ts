@@ -1,13 +1,15 @@
-/** Verifies what a passkey has signed (Web Authentication, level 3, section 7.2). */
-import { createHash, createPublicKey, verify } from 'node:crypto';
+/**
+ * Verifies what a passkey has signed, which Web Authentication calls an assertion. `@simplewebauthn/server` does the
+ * verification (ADR 99). This file converts the stored key for it, and adds the rules that it does not have.
+ */
+import { createPublicKey } from 'node:crypto';
+import { verifyAuthenticationResponse } from '@simplewebauthn/server';
+import { cose, isoCBOR } from '@simplewebauthn/server/helpers';
+import { keyText as base64url } from './signer';
 
-export interface Assertion {
-  readonly clientData: Uint8Array;
-  readonly authenticatorData: Uint8Array;
-  readonly signature: Uint8Array;
-}
-
-export interface Expected {
+/** What a passkey has signed, and what the server expects of it. */
+export interface Assertion extends Readonly<Record<'clientData' | 'authenticatorData' | 'signature', Uint8Array>> {
+  readonly id: string;
   /** SPKI, in base64url. */
   readonly publicKey: string;
   /** The URLs at which the passkey may be used. */
@@ -15,28 +17,35 @@ export interface Expected {
   readonly challenge: Uint8Array;
 }
 
-/** Authenticator data begins with the SHA-256 of the relying party's ID, which is the host name, and a byte of flags. */
-const FLAGS_AT = 32;
-const USER_PRESENT_AND_VERIFIED = 0b101;
+/**
+ * The library parses an assertion before it checks the signature, so a long one would let a member slow the server down.
+ * A real one has about 400 bytes, or 800 with the largest RSA key that can be stored.
+ */
+const MAX_BYTES = 1536;
 
-/** Malformed input gives false. The signature counter is ignored, because synchronized passkeys have none. */
-export function isAssertion({ clientData, authenticatorData, signature }: Assertion, expected: Expected): boolean {
+/** Never rejects: malformed input gives false. */
+export async function isValidAssertion(assertion: Assertion): Promise<boolean> {
+  const { id, clientData, authenticatorData, signature } = assertion;
+  if (clientData.length + authenticatorData.length + signature.length > MAX_BYTES) return false;
   try {
-    const { type, challenge, origin, crossOrigin } = JSON.parse(Buffer.from(clientData).toString());
-    const key = createPublicKey({ key: Buffer.from(expected.publicKey, 'base64url'), format: 'der', type: 'spki' });
-    const { namedCurve, publicExponent } = key.asymmetricKeyDetails ?? {};
-    const isEdDsa = key.asymmetricKeyType === 'ed25519';
-    return (
-      type === 'webauthn.get' &&
-      challenge === Buffer.from(expected.challenge).toString('base64url') &&
-      !crossOrigin &&
-      expected.urls.some((url) => siteOf(url) === siteOf(origin)) &&
-      sha256(new URL(origin).hostname).equals(authenticatorData.subarray(0, FLAGS_AT)) &&
-      ((authenticatorData[FLAGS_AT] ?? 0) & USER_PRESENT_AND_VERIFIED) === USER_PRESENT_AND_VERIFIED &&
-      // Members choose the public key, and other curves or exponents could make the check slow.
-      (isEdDsa || namedCurve === 'prime256v1' || Number(publicExponent) === 65_537) &&
-      verify(isEdDsa ? null : 'sha256', Buffer.concat([authenticatorData, sha256(clientData)]), key, signature)
-    );
+    // The library accepts an assertion from a frame of another site, and cannot ignore the port on localhost.
+    const { origin, crossOrigin } = JSON.parse(Buffer.from(clientData).toString());
+    if (crossOrigin || !assertion.urls.some((url) => siteOf(url) === siteOf(origin))) return false;
+    const response = {
+      clientDataJSON: base64url(clientData),
+      authenticatorData: base64url(authenticatorData),
+      signature: base64url(signature),
+    };
+    const { verified } = await verifyAuthenticationResponse({
+      response: { type: 'public-key', id, rawId: id, response, clientExtensionResults: {} },
+      // With a stored counter of 0, every signature counter is accepted. Synchronized passkeys have none (ADR 55).
+      credential: { id, publicKey: coseKeyOf(assertion.publicKey), counter: 0 },
+      expectedChallenge: base64url(assertion.challenge),
+      expectedOrigin: origin,
+      expectedRPID: new URL(origin).hostname,
+      requireUserVerification: true,
+    });
+    return verified;
   } catch {
     return false;
   }
@@ -48,6 +57,20 @@ function siteOf(url: string): string {
   return hostname === 'localhost' ? hostname : origin;
 }
 
-function sha256(data: Uint8Array | string): Buffer {
-  return createHash('sha256').update(data).digest();
+/**
+ * Converts a key from SPKI, in which it is stored, to COSE (RFC 9053), which the library needs.
+ * @throws for any other curve or RSA exponent, because members choose the key, and could make the check slow
+ */
+function coseKeyOf(spki: string) {
+  const { COSEKEYS: KEY, COSEKTY: TYPE, COSEALG: ALG, COSECRV: CURVE } = cose;
+  const key = createPublicKey({ key: Buffer.from(spki, 'base64url'), format: 'der', type: 'spki' });
+  const { crv, x, y, n, e } = key.export({ format: 'jwk' });
+  const bytes = (text = '') => new Uint8Array(Buffer.from(text, 'base64url'));
+  const encode = (type: number, algorithm: number, ...parameters: (readonly [number, number | Uint8Array])[]) =>
+    isoCBOR.encode(new Map([[KEY.kty, type], [KEY.alg, algorithm], ...parameters]));
+  if (crv === 'Ed25519') return encode(TYPE.OKP, ALG.EdDSA, [KEY.crv, CURVE.ED25519], [KEY.x, bytes(x)]);
+  if (crv === 'P-256') return encode(TYPE.EC2, ALG.ES256, [KEY.crv, CURVE.P256], [KEY.x, bytes(x)], [KEY.y, bytes(y)]);
+  // "AQAB" is the usual exponent, 65,537.
+  if (e === 'AQAB') return encode(TYPE.RSA, ALG.RS256, [KEY.n, bytes(n)], [KEY.e, bytes(e)]);
+  throw new Error('a passkey must use Ed25519, P-256, or RSA with the exponent 65,537');
 }

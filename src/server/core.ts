@@ -60,7 +60,7 @@ import { answerBackup, type BackupRequest } from './reports/backup-requests';
 import { ownState, serverSummaries } from './reports/server-summaries';
 import { Indexer } from './search/indexer';
 import { AssignedClients, assignmentOf } from './state/assigned';
-import type { ServerContext, ServerCoreOptions, ServerEffect } from './state/context';
+import type { Login, ServerContext, ServerCoreOptions, ServerEffect } from './state/context';
 import { FileWork } from './state/file-work';
 import { LogClock } from './state/log-clock';
 import { Counters, type ServerFigures } from './state/metrics';
@@ -367,6 +367,12 @@ export class ServerCore {
   /** Call with the result of the search index operation that an `index` effect requested. */
   onIndex(id: number, result: IndexResult): readonly ServerEffect[] {
     this.indexer.onResult(id, result);
+    return this.take();
+  }
+
+  /** Call with the result of the passkey verification that a `verify` effect requested. */
+  onVerified(login: Login, isValid: boolean): readonly ServerEffect[] {
+    this.openings.onVerified(login, isValid);
     return this.take();
   }
 

@@ -10,6 +10,7 @@ import { balancerName } from '../lib/format';
 import { type Logger, warnEvery } from '../lib/log';
 import { Alarm, type Cancel, type Clock, type Machine, settledWithin } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
+import type { Assertion } from '../lib/webauthn';
 import { senderGeneration } from '../paxos/members';
 import type {
   Closable,
@@ -66,6 +67,8 @@ export interface RunServerOptions {
   /** The newest protocol version that the server supports. Defaults to this build's; the simulator overrides it to mix versions. */
   readonly maxVersion?: number;
   readonly loginUrls?: () => readonly string[];
+  /** The simulator replaces the verification of passkeys, because the real one finishes on another thread, in real time. */
+  readonly verify?: (assertion: Assertion) => Promise<boolean>;
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<HostReport>;
   /** The latest measurements of this host, for the server's status. */
@@ -273,7 +276,7 @@ class ServerProcess implements RunningServer {
   }
 
   private performOne(effect: ServerEffect): void {
-    const { storage, index, machine, log } = this.options;
+    const { storage, index, machine, log, verify = loadAndVerify } = this.options;
     switch (effect.type) {
       case 'persist':
         this.commit.add(effect.write, effect.then);
@@ -283,6 +286,11 @@ class ServerProcess implements RunningServer {
         break;
       case 'index':
         void index.run(effect.task).then((result) => this.perform(this.core.onIndex(effect.id, result)));
+        break;
+      case 'verify':
+        void verify(effect.assertion)
+          .catch((error) => log.error(`cannot verify a passkey; restart this server if Synod was upgraded: ${error}`))
+          .then((isValid) => this.perform(this.core.onVerified(effect.login, isValid === true)));
         break;
       case 'raiseFormat':
         storage.raiseFormat().catch((error) => this.onDiskFailure(error));
@@ -503,6 +511,11 @@ class ServerProcess implements RunningServer {
       this.options.log.warn('the journal was damaged or deleted, and is written anew');
     await this.options.storage.close();
   }
+}
+
+/** Loads the WebAuthn library only when somebody signs in with a passkey, because it takes about 9 MB of memory. */
+async function loadAndVerify(assertion: Assertion): Promise<boolean> {
+  return (await import('../lib/webauthn')).isValidAssertion(assertion);
 }
 
 /** Wraps the storage to record the duration of each write in `syncs`. */

@@ -305,6 +305,8 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['protocol/transport/'],
   uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
   'node-sqlite3-wasm': ['store/search/database.ts'],
+  '@simplewebauthn/server': ['lib/webauthn.ts'],
+  '@simplewebauthn/server/helpers': ['lib/webauthn.ts'],
   porter2: ['chat/values/word-forms.ts'],
   msgpackr: ['protocol/wire/'],
   'fs-native-extensions': ['store/journal/'],

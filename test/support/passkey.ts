@@ -1,6 +1,7 @@
 /** An authenticator in software, with one passkey. */
-import { createHash } from 'node:crypto';
+import { createHash, verify } from 'node:crypto';
 import type { CommandOf } from '../../src/chat/api/commands';
+import type { Assertion } from '../../src/lib/webauthn';
 import type { PasskeyProof } from '../../src/protocol/wire/client';
 import { passkeyChallenge } from '../../src/protocol/wire/proof';
 import { person } from './people';
@@ -20,11 +21,32 @@ export function passkeyProof(
   number: number,
   device: Uint8Array,
   time: number,
-  { client = {}, host = 'chat.example.org', flags = 0b101, sign = person(number).sign } = {},
+  {
+    client = {},
+    host = 'chat.example.org',
+    flags = 0b101,
+    counter = 0,
+    extensions = '',
+    sign = person(number).sign,
+  } = {},
 ): PasskeyProof {
   const challenge = Buffer.from(passkeyChallenge(device, time)).toString('base64url');
   const clientData = Buffer.from(JSON.stringify({ type: 'webauthn.get', challenge, origin: ORIGIN, ...client }));
-  const authenticatorData = Buffer.concat([sha256(host), Buffer.of(flags, 0, 0, 0, 0)]);
+  const authenticatorData = Buffer.concat([
+    sha256(host),
+    Buffer.of(flags, 0, 0, 0, counter),
+    Buffer.from(extensions, 'hex'),
+  ]);
   const signature = sign(Buffer.concat([authenticatorData, sha256(clientData)]));
   return { id: idOf(number), time, clientData, authenticatorData, signature };
+}
+
+/** Checks the challenge and the signature of `passkeyProof` without another thread, so that a simulation is repeatable. */
+export async function verifyAtOnce(assertion: Assertion): Promise<boolean> {
+  const clientData = Buffer.from(assertion.clientData);
+  const key = { key: Buffer.from(assertion.publicKey, 'base64url'), format: 'der', type: 'spki' } as const;
+  return (
+    clientData.includes(Buffer.from(assertion.challenge).toString('base64url')) &&
+    verify(null, Buffer.concat([assertion.authenticatorData, sha256(clientData)]), key, assertion.signature)
+  );
 }

@@ -8,7 +8,6 @@
 import { explain, refuse } from '../../chat/values/refusals';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
-import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { LoginRequest, OpenRequest, PasskeyProof } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
@@ -23,7 +22,7 @@ import {
 } from '../../protocol/wire/proof';
 import { isKeyOfToken, unsealToken } from '../../protocol/wire/sealed-token';
 import type { AssignedClient } from '../state/assigned';
-import type { ServerContext } from '../state/context';
+import type { Login, ServerContext } from '../state/context';
 import { backoffMs } from '../state/pending';
 
 /** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
@@ -35,8 +34,8 @@ const OPENS_AT_ONCE = 12;
 
 /** The maximum difference between the timestamp in a passkey's challenge and this server's clock. */
 const CHALLENGE_MS = 10 * 60_000;
-/** Checking a passkey counts as this many signatures against `opensPerSecond`, because its key must be parsed first. */
-const PASSKEY_COST = 4;
+/** Checking a passkey counts as this many signatures against `opensPerSecond`, because it takes that much longer. */
+const PASSKEY_COST = 20;
 
 export class Openings {
   private opens = 0;
@@ -45,6 +44,8 @@ export class Openings {
   private refilledMs = Number.NEGATIVE_INFINITY;
   /** Open requests that wait for verification: the latest one of each assignment. */
   private readonly waiting = new Map<Assignment, OpenRequest | LoginRequest>();
+  /** The clients whose passkey is being verified. That happens outside the core, because the library is asynchronous. */
+  private readonly verifying = new Set<AssignedClient>();
 
   constructor(private readonly context: ServerContext) {}
 
@@ -62,7 +63,7 @@ export class Openings {
   }
 
   onOpen(client: AssignedClient, request: OpenRequest | LoginRequest): void {
-    if (client.opening) return;
+    if (client.opening || this.verifying.has(client)) return;
     const now = this.context.nowMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
@@ -72,8 +73,16 @@ export class Openings {
   }
 
   /** Whether the client has requested a session and is still waiting for the response. */
-  isOpening({ assignment, opening }: AssignedClient): boolean {
-    return opening !== undefined || this.waiting.has(assignment);
+  isOpening(client: AssignedClient): boolean {
+    return client.opening !== undefined || this.waiting.has(client.assignment) || this.verifying.has(client);
+  }
+
+  /** Continues a login whose passkey has been verified, unless its client has left meanwhile. */
+  onVerified(login: Login, isValid: boolean): void {
+    this.verifying.delete(login.client);
+    if (this.context.clients.get(login.client.assignment) !== login.client) return;
+    if (isValid) this.propose(login);
+    else this.refusePasskey(login, 'this passkey could not be verified; use it at the address where you created it');
   }
 
   tick(): void {
@@ -109,18 +118,21 @@ export class Openings {
 
   private open(client: AssignedClient, sent: OpenRequest | LoginRequest): void {
     const request = sent.type === 'login' ? sent.open : sent;
-    const { chat, options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
-    const { passkey } = request;
-    const refusal =
-      this.refuse(client, request, session) ??
-      (passkey ? this.refusePasskey(request.key, passkey) : this.refuseSecret(client, request));
-    if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
+    const { passkey, nick } = request;
+    const refusal = this.refuse(client, request, session) ?? (passkey ? undefined : this.refuseSecret(client, request));
+    if (refusal) this.context.sendTo(client, { type: 'refused', session, nick, ...refusal });
+    else if (passkey) this.verifyPasskey({ client, session, request, sent }, passkey);
+    else this.propose({ client, session, request, sent });
+  }
+
+  private propose({ client, session, request, sent }: Login): void {
+    const { chat, options, clients } = this.context;
     const previous = clients.bind(client, session);
     if (previous) this.context.unassign(previous.assignment);
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
-    const { device, nick, named, anonymous, resume, position, epoch, settled, visit, isRelayed } = request;
+    const { device, nick, named, anonymous, resume, position, epoch, settled, visit, isRelayed, passkey } = request;
     const code = unsealToken(request.code, request.key, (id) => chat.unusedToken(id)?.hash) ?? request.code;
     const bytes = encodeEntry({
       type: 'open',
@@ -165,9 +177,9 @@ export class Openings {
     return isMisused ? explain(refuse('wrong-code')) : undefined;
   }
 
-  private refusePasskey(device: Uint8Array, proof: PasskeyProof) {
+  private verifyPasskey(login: Login, proof: PasskeyProof): void {
     const { chat, options } = this.context;
-    const refusal = (message: string) => ({ code: 'bad-passkey', message });
+    const refusal = (message: string) => this.refusePasskey(login, message);
     const passkey = chat.credentialWithHash(proof.id)?.passkey;
     if (!passkey) return refusal('this passkey was removed, or belongs to another chat; sign in another way');
     if (Math.abs(options.clock.wallMs() - proof.time) > CHALLENGE_MS)
@@ -179,14 +191,14 @@ export class Openings {
     const isOfChat = (name = '') => origin.replace(/:\d+$/, '').endsWith(`//${name}`);
     if (options.url && ![new URL(options.url).hostname, options.formerHost].some(isOfChat))
       return refusal('this passkey belongs to an address that the chat no longer has; sign in another way');
-    const expected = {
-      publicKey,
-      urls: [origin, options.url ?? origin],
-      challenge: passkeyChallenge(device, proof.time),
-    };
-    return isAssertion(proof, expected)
-      ? undefined
-      : refusal('this passkey could not be verified; use it at the address where you created it');
+    const challenge = passkeyChallenge(login.request.key, proof.time);
+    const assertion = { ...proof, publicKey, urls: [origin, options.url ?? origin], challenge };
+    this.verifying.add(login.client);
+    this.context.send({ type: 'verify', assertion, login });
+  }
+
+  private refusePasskey({ client, session, request }: Login, message: string): void {
+    this.context.sendTo(client, { type: 'refused', session, nick: request.nick, code: 'bad-passkey', message });
   }
 
   /** Why this session cannot be opened; undefined if it can. */

@@ -5,11 +5,12 @@ import type { AccessRules, SignInRules } from '../../chat/values/access-rules';
 import type { Limits } from '../../config/limits';
 import type { Clock } from '../../lib/machine';
 import type { Random } from '../../lib/prng';
+import type { Assertion } from '../../lib/webauthn';
 import type { Round } from '../../paxos/ballot';
 import type { DurableWrite, Effect, RequestId } from '../../paxos/effects';
 import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../../paxos/messages';
 import type { ReplicaView } from '../../paxos/view';
-import type { ServerMessage } from '../../protocol/wire/client';
+import type { LoginRequest, OpenRequest, ServerMessage } from '../../protocol/wire/client';
 import type { Addressee, Assignment, ServerFrame } from '../../protocol/wire/frames';
 import type {
   Declined,
@@ -117,6 +118,14 @@ export interface ServerContext {
   readonly erasedOn: (server: number) => number;
 }
 
+/** A client's attempt to open a session. `request` is the `open` that `sent` is or contains. */
+export interface Login {
+  readonly client: AssignedClient;
+  readonly session: string;
+  readonly request: OpenRequest;
+  readonly sent: OpenRequest | LoginRequest;
+}
+
 export type ServerEffect =
   /** Append `write` to the journal. Once it is durable, pass `then` to `ServerCore.onDurable`. */
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
@@ -124,6 +133,8 @@ export type ServerEffect =
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
   /** Run this task on the search index. Pass the result to `ServerCore.onIndex`. */
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
+  /** Verify what a passkey has signed. Pass `login` and the result to `ServerCore.onVerified`. */
+  | { readonly type: 'verify'; readonly assertion: Assertion; readonly login: Login }
   /** Mark the data folder with the current format version (`Storage.raiseFormat`). */
   | { readonly type: 'raiseFormat' }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing | ProbeLinks }

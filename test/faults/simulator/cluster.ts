@@ -21,6 +21,7 @@ import { memoryStorage, openDisk } from '../../../src/store/journal/server-stora
 import { type Storage, StorageError, type StorageIdentity } from '../../../src/store/journal/storage';
 import type { IndexDatabase } from '../../../src/store/search/database';
 import type { IndexTask, SearchIndex } from '../../../src/store/search/tasks';
+import { verifyAtOnce } from '../../support/passkey';
 import { person } from '../../support/people';
 import { diskOf } from '../../support/virtual-files';
 import { mayLoseDisk } from '../../unit/paxos/allowed-faults';
@@ -361,6 +362,7 @@ export class VirtualCluster {
         storage,
         index: this.indexOf(slot, process),
         maxVersion: version,
+        verify: verifyAtOnce,
         transport: this.transportOf(process),
         machine: process,
         random: seededRandom(randomInt(this.bytes, 0, 2 ** 31)),
