@@ -245,6 +245,8 @@ function areMembers(ids: readonly number[]): boolean {
 
 /** The content of a configuration file. */
 export const clusterSchema = object('an object with cluster, servers and balancers', {
+  /** Where editors find the JSON Schema of this file (ADR 99). The program ignores it. */
+  $schema: file,
   cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
   servers: z.array(server, SIZES).max(MAX_SERVERS, SIZES),
   // Membership history, written by `synod members`. `generation` and `members` are ignored unless `founders` is set.

@@ -2,6 +2,7 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import Ajv from 'ajv';
 import { z } from 'zod';
 import { parseJsonInput } from '../../src/client/commands/input';
 import { clusterSchema } from '../../src/config/schema';
@@ -102,8 +103,49 @@ describe('docs/reference/settings.md', () => {
 
   test('has each key of a configuration, and no other', () => {
     const tables = read('docs/reference/settings.md').split('## Environment variables')[0] ?? '';
-    const listed = (tables.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w.[\]]+/g) ?? []);
+    const listed = (tables.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w$.[\]]+/g) ?? []);
     expect(listed.sort()).toEqual(keysOf(z.toJSONSchema(clusterSchema, { io: 'input' }) as Described).toSorted());
+  });
+});
+
+describe('ops/cluster.schema.json', () => {
+  const FILE = 'ops/cluster.schema.json';
+  const EXAMPLE = JSON.parse(read('config/cluster-3.json'));
+
+  /** Where a validator in its strict mode finds mistakes in a configuration, and of which kind. */
+  function mistakesIn(config: unknown): readonly string[] {
+    const validate = new Ajv({ strict: true }).compile(JSON.parse(read(FILE)));
+    return validate(config) ? [] : (validate.errors ?? []).map((error) => `${error.instancePath}: ${error.keyword}`);
+  }
+
+  test('is current; SYNOD_REWRITE=1 writes it', () => {
+    const right = `${JSON.stringify(references.clusterJsonSchema(), null, 2)}\n`;
+    if (process.env.SYNOD_REWRITE) writeFileSync(path.join(root, FILE), right);
+    else expect(read(FILE)).toBe(right);
+  });
+
+  test('gives the default and the description of a setting', () => {
+    const { backup, limits, balancer } = JSON.parse(read(FILE)).properties;
+    expect(backup.properties.keepDays).toMatchObject({ default: 7, description: expect.stringContaining('3650') });
+    expect(limits.properties.rooms).toMatchObject({ default: 100_000, description: expect.stringContaining('rooms') });
+    expect(balancer.properties.clients.description).toContain('clients');
+  });
+
+  test.each(filesIn('config', '.json'))('accepts %s, also with a reference to the schema', (file) => {
+    const config = JSON.parse(read(file));
+    expect([config, { $schema: './cluster.schema.json', ...config }].flatMap(mistakesIn)).toEqual([]);
+  });
+
+  test.each([
+    [{ acess: 'open' }, ': additionalProperties'],
+    [{ storage: 'tape' }, '/storage: enum'],
+    [{ limits: { textBytes: 1 } }, '/limits/textBytes: minimum'],
+    [{ gateway: { port: '6667' } }, '/gateway/port: type'],
+    [{ backup: {} }, '/backup: required'],
+    [{ backup: { to: '~/backup' } }, '/backup/to: pattern'],
+  ])('refuses %j, as the program does', (wrong, mistake) => {
+    expect(mistakesIn({ ...EXAMPLE, ...wrong })).toEqual([mistake]);
+    expect(clusterSchema.safeParse({ ...EXAMPLE, ...wrong }).success).toBe(false);
   });
 });
 

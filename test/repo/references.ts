@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Command } from 'commander';
+import { z } from 'zod';
 import { MAX_EXPORTS } from '../../src/chat/features/accounts/exports';
 import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
 import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/state/alerts';
@@ -10,6 +11,7 @@ import { JOIN_LINKS, URGENT_PER_HOUR } from '../../src/chat/values/limits';
 import { commandLine } from '../../src/cli/program';
 import { COMMANDS, helpOf } from '../../src/client/commands/table';
 import { DEFAULT_LIMITS, defaultLimits, LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../../src/config/limits';
+import { clusterSchema } from '../../src/config/schema';
 import { EVENTS_FIELDS, OPERATIONS, UPLOAD_FIELDS } from '../../src/gateway/api/operations';
 import { isRequired } from '../../src/gateway/http/json-schema';
 import type { Fields } from '../../src/lib/schema';
@@ -138,6 +140,38 @@ export function numericSettings(): string {
     }),
   );
   return table(['key', 'default', 'allowed', 'meaning'], rows);
+}
+
+/**
+ * The JSON Schema of cluster.json. Types, bounds and defaults come from the zod schema, and the descriptions from the
+ * tables of docs/reference/settings.md. It uses draft 7, which more editors support than the later drafts.
+ */
+export function clusterJsonSchema(): object {
+  const descriptions = new Map<string, string>();
+  for (const row of read('docs/reference/settings.md').match(/^\| `.*/gm) ?? []) {
+    const cells = row.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').split('|');
+    const [, keys = '', , allowed = '', meaning = ''] = cells.map((cell) => cell.trim());
+    const description = `${meaning.replace(/\.$/, '')}.${allowed && ` Allowed: ${allowed}.`}`;
+    for (const key of keys.match(/[\w$.[\]]+/g) ?? []) descriptions.set(key, description);
+  }
+
+  function described(schema: z.core.JSONSchema.JSONSchema, key: string): object {
+    const { properties, items } = schema;
+    const propertyOf = ([name, inner]: [string, unknown]) => [
+      name,
+      described(inner as typeof schema, key ? `${key}.${name}` : name),
+    ];
+    return {
+      // The page describes the keys of `balancer` only as those of `balancers`.
+      description: descriptions.get(key.replace(/^balancer\./, 'balancers[].')),
+      ...schema,
+      properties: properties && Object.fromEntries(Object.entries(properties).map(propertyOf)),
+      items: items && described(items as typeof schema, `${key}[]`),
+    };
+  }
+
+  const schema = z.toJSONSchema(clusterSchema, { io: 'input', target: 'draft-7' });
+  return { title: 'The configuration of a Synod cluster', ...described(schema, '') };
 }
 
 /** Fills the column of values from the column of sources. The other columns are written by hand, in the page. */

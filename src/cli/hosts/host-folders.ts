@@ -15,6 +15,8 @@ import { caddyfileOf } from './caddyfile';
 /** The path at which a host's folder is installed for the systemd service. */
 export const HOME = '/var/lib/synod';
 export const FILE = 'cluster.json';
+/** The JSON Schema of cluster.json, for editors. The release has it in `ops`, and a copy is kept beside cluster.json. */
+export const SCHEMA = 'cluster.schema.json';
 export const KEYS = 'keys';
 /** The file that contains this host's name, spelled as in the configured addresses. */
 export const THIS_HOST_FILE = 'this-host';
@@ -73,16 +75,22 @@ export async function fillHostFolder(config: ClusterConfig, host: string): Promi
   return folder;
 }
 
+/** Copies a file from the release's folder `ops` into a folder, and replaces any earlier copy. */
+export function copyFromOps(name: string, folder: string): Promise<void> {
+  // With sudo, copyFile would give the file to the package's owner, and the folder's owner could not write it again.
+  return writeFile(path.join(folder, name), readFileSync(path.join(ROOT, 'ops', name)));
+}
+
 /**
- * Writes the files for Caddy, systemd and Compose. Those for Compose are written only once, because operators edit
- * them.
+ * Writes the files for Caddy, systemd, editors and Compose. Those for Compose are written only once, because operators
+ * edit them.
  */
 export async function writeHostFiles(config: ClusterConfig, host: string, folder: string): Promise<void> {
   const at = (name: string) => path.join(folder, name);
   const caddyfile = caddyfileOf(config, host);
   if (caddyfile) await writeFile(at('Caddyfile'), caddyfile);
-  // With sudo, copyFile would give the file to the package's owner, and the folder's owner could not write it again.
-  await writeFile(at('synod.service'), readFileSync(path.join(ROOT, 'ops/synod.service')));
+  await copyFromOps('synod.service', folder);
+  for (const one of new Set([folder, path.dirname(config.file)])) await copyFromOps(SCHEMA, one);
   if (existsSync(at('compose.yaml'))) return;
   await copyFile(path.join(ROOT, 'ops/compose-host.yaml'), at('compose.yaml'));
   const profiles = caddyfile ? 'COMPOSE_PROFILES=caddy\n' : '';

@@ -84,10 +84,10 @@ export function warnOfOtherCredentials(recovery: Recovery | undefined): void {
 
 /**
  * Packs the configuration and the shared keys for the bucket. The servers' secret keys are left out: each host has only
- * its own, and a restore can create new ones.
+ * its own, and a restore can create new ones. `$schema` is left out too, because the bucket lacks the file that it names.
  */
 export function setupOf(config: ClusterConfig): Uint8Array {
-  const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(config.file, 'utf8'));
+  const { $schema, founders, generation, members, ...content } = JSON.parse(readFileSync(config.file, 'utf8'));
   const shared = [BALANCER, CLIENT].map((holder) => keyFileOf(config, holder));
   const files = new Map(
     [...shared, gatewaySecretFile(config), ...mailPasswordFiles(config), publicKeysFile(config)].map((file) => [

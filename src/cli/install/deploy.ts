@@ -32,6 +32,7 @@ import {
   hostsIn,
   KEYS,
   keyFilesOf,
+  SCHEMA,
   THIS_HOST_FILE,
 } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
@@ -346,7 +347,7 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   const dataFolders = dataFoldersFor(config, shell.host);
   // Send data folders only at the first installation, because a host that was installed before has newer data.
   const data = lacks(`${HOME}/${FILE}`) ? dataFolders.map((one) => path.basename(one)) : [];
-  const files = [FILE, THIS_HOST_FILE, 'Caddyfile', 'synod.service', ...keys, ...data];
+  const files = [FILE, SCHEMA, THIS_HOST_FILE, 'Caddyfile', 'synod.service', ...keys, ...data];
   shell.send(
     folder,
     files.filter((name) => existsSync(path.join(folder, name))),

@@ -32,6 +32,7 @@ import { usageError } from '../common/errors';
 import { canBePublic } from '../hosts/caddyfile';
 import { tlsPath } from '../hosts/certificates';
 import {
+  copyFromOps,
   FILE,
   fillHostFolder,
   folderOf,
@@ -39,6 +40,7 @@ import {
   hostsIn,
   KEYS,
   NEEDS_OWN_NAME,
+  SCHEMA,
   writeHostFiles,
 } from '../hosts/host-folders';
 import { permitAll } from '../maintain/keygen';
@@ -109,13 +111,14 @@ export async function init(flags: InitFlags): Promise<string> {
     ...(isInvited && { firstNick: firstNickOf(nick) }),
     gatewayKey: gatewayKeyOf(secret),
   };
-  const config = configurationOf(flags, hosts, balancers, people);
+  const config = { $schema: `./${SCHEMA}`, ...configurationOf(flags, hosts, balancers, people) };
   const file = path.join(out, FILE);
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
-  await refuseExisting(out, [FILE, ...(isHere && url ? HOST_FILES : [])], [KEYS, ...folders]);
+  await refuseExisting(out, [FILE, SCHEMA, ...(isHere && url ? HOST_FILES : [])], [KEYS, ...folders]);
   try {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
+    await copyFromOps(SCHEMA, out);
     const written = loadConfig(file);
     rememberUsers(file, flags.hosts?.split(',').map((word) => word.trim()) ?? []);
     if (written.certificates === 'own') makeFolder(tlsPath(written), BY_UMASK);

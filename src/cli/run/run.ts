@@ -310,7 +310,7 @@ function onlyServerOf({ servers, storage }: ClusterConfig, parts: readonly HostP
   return isHere && servers.length === 1 && storage === 'disk' ? servers[0]?.id : undefined;
 }
 
-/** A string that changes whenever the configuration file or the installed version does. */
-function stateOfFiles({ file }: ClusterConfig): string {
-  return [file, path.join(ROOT, 'package.json')].map((one) => readFileSync(one, 'utf8')).join();
+/** A string that changes whenever a setting or the installed version does. `$schema` and whitespace do not count. */
+function stateOfFiles(config: ClusterConfig): string {
+  return JSON.stringify(config) + readFileSync(path.join(ROOT, 'package.json'), 'utf8');
 }

@@ -225,7 +225,7 @@ describe('loading a configuration', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, backup, maxBackupAgeHours, scrubHours, keys, access, url, formerHost, certificates, gateway, people, signIn, mail, timeouts, limits',
+      'colour: unknown key, allowed: $schema, cluster, servers, founders, generation, members, balancers, balancer, storage, backup, maxBackupAgeHours, scrubHours, keys, access, url, formerHost, certificates, gateway, people, signIn, mail, timeouts, limits',
     ],
     [
       'a list of admins',

@@ -55,7 +55,15 @@ test('an import writes the same snapshot for all hosts, and is refused for only 
   expect(stderr.mock.calls.map(([line]) => line)).toContain('synod: writing the data folders\n');
   const snapshots = [1, 2, 3].flatMap((id) => readdirSync(path.join(out, `h${id}/server-${id}/snapshots`)));
   expect(snapshots).toEqual(Array(3).fill(snapshots[0]));
-  expect(readdirSync(out).sort()).toEqual(['cluster.json', 'h1', 'h2', 'h3', 'invitations.csv', 'keys']);
+  expect(readdirSync(out).sort()).toEqual([
+    'cluster.json',
+    'cluster.schema.json',
+    'h1',
+    'h2',
+    'h3',
+    'invitations.csv',
+    'keys',
+  ]);
   await expect(importChat(from, { ...flags, config: path.join(out, 'h1') })).rejects.toThrow('2 is on another host');
 });
 

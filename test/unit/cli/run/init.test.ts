@@ -145,7 +145,7 @@ describe('in synod init with --url,', () => {
     const out = next();
     expect(await init({ url: URL, nick: 'ann', basePort: 7400, out })).toContain(`npx synod run --config ${out}`);
     expect(readdirSync(out).sort().join(' ')).toBe(
-      '.env Caddyfile cluster.json compose.yaml keys server-1 synod.service',
+      '.env Caddyfile cluster.json cluster.schema.json compose.yaml keys server-1 synod.service',
     );
     expect(textOf(out, 'Caddyfile')).toContain(`\n${URL} {\n\treverse_proxy 127.0.0.1:6680 {\n`);
     expect(textOf(out, 'Caddyfile')).toContain('\n\t\tlb_try_duration 30s\n\t}\n}');
@@ -255,7 +255,9 @@ describe('in synod init for several hosts,', () => {
         expect(statSync(copy).mode & 0o777).toBe(name === 'public.json' ? 0o644 : 0o600);
       }
     }
-    expect(readdirSync(out).sort()).toEqual([...Object.keys(needed), 'cluster.json', 'keys'].sort());
+    expect(readdirSync(out).sort()).toEqual(
+      [...Object.keys(needed), 'cluster.json', 'cluster.schema.json', 'keys'].sort(),
+    );
     expect(told).toContain(`\n  npx synod deploy --config ${out}\n`);
     expect(told).toContain('\n  npx synod run --config node2\n');
     const runsIn = (folder: string) =>
@@ -280,7 +282,7 @@ describe('in synod init for several hosts,', () => {
       const out = next();
       const told = await init({ ...flags, out });
       for (const [at, host] of flags.hosts.split(',').entries()) {
-        const files = `.env Caddyfile cluster.json compose.yaml keys server-${at + 1} synod.service this-host`;
+        const files = `.env Caddyfile cluster.json cluster.schema.json compose.yaml keys server-${at + 1} synod.service this-host`;
         expect(readdirSync(path.join(out, host, `server-${at + 1}`))).toEqual(['founding-permit']);
         expect(readdirSync(path.join(out, host)).sort().join(' ')).toBe(files);
         const parts = partsOf(loadConfig(path.join(out, host, 'cluster.json')), {});
