@@ -276,6 +276,9 @@ testWith(
     await host.says(/missing.key.*nothing is reloaded/);
     writeFileSync(config, right);
     certify('gateway', 0);
+    // `$schema` is no setting, so a change to it restarts nothing.
+    configure((content) => Object.assign(content, { $schema: 'elsewhere.json' }));
+    const before = children();
     host.child.kill('SIGHUP');
     const metrics = async () => (await fetch(`http://127.0.0.1:${ports.metrics}/metrics`)).text();
     await untilDoctorSays(/^problem +tls .*gateway.pem expired/m);
@@ -283,6 +286,7 @@ testWith(
 
     const { servers, balancer } = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout);
     expect(children()).toEqual([servers[0].pid]);
+    expect(children()).toEqual(before);
     expect(balancer.pid).toBe(servers[0].pid);
     process.kill(balancer.pid, 'SIGKILL');
     await ann('post', 'still here');
