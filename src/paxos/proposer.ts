@@ -7,7 +7,9 @@
  * the values that phase 1 found, and no-ops for the rounds between them. At most `windowRounds` rounds are proposed
  * but not committed.
  */
+
 import { invariant } from '../lib/assert';
+import { backoff } from '../lib/backoff';
 import type { Acceptor } from './acceptor';
 import { Backlog, takeBatch } from './backlog';
 import { type Ballot, NO_BALLOT, type Round, type ServerId, sameBallot } from './ballot';
@@ -136,7 +138,7 @@ export class Proposer {
     const maxMs = MAX_TIMEOUTS * limits.electionTimeoutMs;
     for (let round = memory.committed; round < this.next; round += 1) {
       const flight = this.flight(round);
-      const lateMs = Math.min(maxMs, timeoutMs * 2 ** Math.min(flight.repeats, MAX_DOUBLINGS));
+      const lateMs = backoff(timeoutMs, maxMs, Math.min(flight.repeats, MAX_DOUBLINGS));
       const waitedMs = nowMs - flight.sentMs;
       const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
       if (waitedMs < lateMs && !wasMissed) continue;

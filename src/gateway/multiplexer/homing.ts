@@ -3,7 +3,9 @@
  * another host. It returns once home has been healthy for a probation period. The period doubles whenever the gateway has to leave
  * again soon, so that a flapping host does not keep interrupting the gateway's clients.
  */
+
 import type { Balancers } from '../../client/session/balancers';
+import { backoff } from '../../lib/backoff';
 import type { ConnectionState, Dealer, Frames } from '../../protocol/transport/transport';
 import { decodeToClient, encodeClient, NO_PAYLOAD } from '../../protocol/wire/frames';
 
@@ -63,7 +65,7 @@ export class Homing {
   private onLeft(): void {
     this.leftMs = this.nowMs;
     const hasLasted = this.leftMs - this.returnedMs >= MAX_PROBATION_MS;
-    this.probationMs = hasLasted ? FIRST_PROBATION_MS : Math.min(2 * this.probationMs, MAX_PROBATION_MS);
+    this.probationMs = hasLasted ? FIRST_PROBATION_MS : backoff(this.probationMs, MAX_PROBATION_MS);
     const onConnectionChange = (state: ConnectionState) => {
       this.isProbeUp = state === 'up';
     };

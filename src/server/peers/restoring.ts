@@ -13,6 +13,7 @@
  */
 
 import { areSameLog } from '../../chat/values/log-id';
+import { backoff } from '../../lib/backoff';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import { isSegment } from '../../store/history/copying';
@@ -318,7 +319,7 @@ export class Restoring {
     // Peers that have sent damaged copies are not asked for anything until their backoff ends. Wait at least that long
     // before fetching the file again. Otherwise they would always be in backoff, and none could be asked for a
     // snapshot.
-    damage.pauseMs = isCertain ? Math.min(2 * damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
+    damage.pauseMs = isCertain ? backoff(damage.pauseMs, MAX_PAUSE_MS) : this.backoffMs;
     damage.againAtMs = this.context.nowMs() + damage.pauseMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }

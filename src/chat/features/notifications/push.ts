@@ -7,6 +7,7 @@
  * computed outside the state machine (server/push).
  */
 
+import { backoff } from '../../../lib/backoff';
 import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
 import type { Application, Request } from '../../rules/application';
 import { escalationOf, UrgentMessages } from '../../rules/escalations';
@@ -423,7 +424,7 @@ function afterPush(method: ContactMethod, report: Report, time: number, maxRetry
   const { failures } = method;
   if (result === 'gone') return undefined;
   if (result === 'failed' && failures < MAX_FAILURES) {
-    const retryAt = time + Math.min(maxRetryMs, FIRST_RETRY_MS * 2 ** failures);
+    const retryAt = time + backoff(FIRST_RETRY_MS, maxRetryMs, failures);
     return { ...method, failures: failures + 1, retryAt };
   }
   // Match the notification by time as well as by position. All pages for one urgent message have the same position, and a
