@@ -57,9 +57,7 @@ class Scene extends ServerHarness {
     const nicks = times(count, nickOf);
     this.does(
       ANN,
-      ...nicks.map(
-        (nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${lettersOf(at)}`) }),
-      ),
+      ...nicks.map((nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${lettersOf(at)}`) })),
     );
     for (const room of rooms)
       this.does(ANN, { type: 'join', room }, ...nicks.map((nick): Command => ({ type: 'add-to-room', room, nick })));
@@ -147,12 +145,7 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
     (scene) =>
       times(4, (at) => {
         scene.assign(10 + at);
-        scene.open(
-          10 + at,
-          10 + at,
-          `anon${lettersOf(at)}`,
-          at % 2 === 0 ? { anonymous: true } : { visit: 'reading' },
-        );
+        scene.open(10 + at, 10 + at, `anon${lettersOf(at)}`, at % 2 === 0 ? { anonymous: true } : { visit: 'reading' });
         return 10 + at;
       }),
   ],

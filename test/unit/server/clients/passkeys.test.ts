@@ -151,7 +151,10 @@ test.each([
   ['add-token', 'bad-code'],
   ['add-password', 'bad-code'],
   ['invite', 'alice'],
-] as const)("signing in from a terminal's own key with the secret of an %s command has the outcome %s", async (type, outcome) => {
-  const secret = newCode(type, thisMachine);
-  expect(await outcomeOf(secret, { type, name: '', code: hashOfCode(secret) } as Command)).toBe(outcome);
-});
+] as const)(
+  "signing in from a terminal's own key with the secret of an %s command has the outcome %s",
+  async (type, outcome) => {
+    const secret = newCode(type, thisMachine);
+    expect(await outcomeOf(secret, { type, name: '', code: hashOfCode(secret) } as Command)).toBe(outcome);
+  },
+);
