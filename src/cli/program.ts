@@ -173,7 +173,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
         flags.json ||
         flags.mail
       )
-        throw new ExitError(EXIT.usage, 'give either a username, or only --all');
+        throw new ExitError(EXIT.usage, 'give either a username, or --all without other options');
       return (await import('./maintain/people')).inviteAll(flags);
     });
   joinLinkCommands(program);

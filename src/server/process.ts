@@ -399,7 +399,7 @@ class ServerProcess implements RunningServer {
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
       // Reject a peer that is configured with a different number of servers, because it would compute a different majority. The
       // check at startup misses this mistake if the server has no stored data to compare its configuration with.
-      const why = `its configuration has ${message.vector.length} servers, ours ${servers.length}: give both the same one`;
+      const why = `its configuration has ${message.vector.length} servers, but ours has ${servers.length}: make them the same`;
       return this.onBadInput(`server ${from}`, why);
     }
     this.core.logClock.onHeard(from, wallMs);
@@ -506,7 +506,7 @@ class ServerProcess implements RunningServer {
     await this.options.transport.close(LINGER_MS);
     await this.options.index.close();
     if (isClean && (await this.options.storage.scrubJournal(true)))
-      this.options.log.warn('the journal was damaged or deleted, and is written anew');
+      this.options.log.warn('the journal was damaged or deleted, and has been rewritten');
     await this.options.storage.close();
   }
 }

@@ -69,7 +69,7 @@ test('the demo refuses a wipe while another server is frozen, and killing the de
   window.write(KEYS.hints);
   const selected = Number(await window.until(/▸ server (\d).*doubled ─*\n +F5 kill/s));
   window.write(KEYS.select.repeat(6 - selected) + KEYS.freeze + KEYS.select + KEYS.wipe);
-  await window.until(/server 2 is not wiped/);
+  await window.until(/server 2 was not wiped/);
   await window.until(/server 1 frozen/);
   expect(leftovers()).not.toEqual([]);
   await window.dispose();

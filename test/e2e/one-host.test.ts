@@ -334,7 +334,7 @@ test('if the server of a single-process host is removed, its balancer and gatewa
   host = run();
   await host.says(/gateway is ready/);
   writeFileSync(config, JSON.stringify({ ...grown, servers: grown.servers.slice(1), members: [2], generation: 1 }));
-  await host.says(/continuing without its server.*gateway is ready/s);
+  await host.says(/continuing without the server of this host.*gateway is ready/s);
   expect(children()).toHaveLength(2);
   expect((await fetch(`http://127.0.0.1:${ports.web}/`)).status).toBe(200);
 });

@@ -61,7 +61,7 @@ test('synod post --alert --wait exits with 0 once the alert is resolved; --urgen
   await send({ type: 'resolve-alert', room: 'lobby', index });
   expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
   await fire();
-  expect(await fire('--urgent')).toMatchObject({ status: 67, stderr: expect.stringContaining('firing already') });
+  expect(await fire('--urgent')).toMatchObject({ status: 67, stderr: expect.stringContaining('already firing') });
 });
 
 test('webhook set changes only the settings that its options name', async () => {

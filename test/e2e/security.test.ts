@@ -289,7 +289,7 @@ test('an address that is not for clients is a usage error', async () => {
     const { status, stderr } = await synod([...flags, '--connect', address]);
     expect([status, stderr]).toEqual([
       2,
-      expect.stringMatching(/only servers connect there; clients connect to tcp:.*\n$/),
+      expect.stringMatching(/that port is only for servers; clients connect to tcp:.*\n$/),
     ]);
   }
 });

@@ -121,7 +121,7 @@ test('files can be sent and saved in the terminal, downloaded safely by link, an
   window.say(`/upload ${fileWith('a note', 10).file.replaceAll(' ', '\\ ')} read this :tada:`);
   await bob.until(/PRIVMSG #lobby :.*read this 🎉/);
   window.say(`/upload ${fileWith('large', 1_100_000).file}`);
-  await window.until(/large: the file has 1 MB, which is more than the 977 KB allowed/);
+  await window.until(/large: the file is 1 MB, which is more than the 977 KB allowed/);
 
   const { headers } = await fetch(link, { method: 'HEAD' });
   expect(Object.fromEntries(headers)).toMatchObject({

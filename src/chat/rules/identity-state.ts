@@ -105,8 +105,8 @@ export function stopChecks(state: ChatState, { key: person }: Person): void {
 }
 
 /**
- * Resumes the checks with the identity provider for a removed person who is restored with their single sign-on link. It
- * does not lift a suspension.
+ * Restarts the periodic checks that ask the identity provider whether this person's account is still valid. They stop when a person is
+ * removed from the chat, and must resume when the account is recovered. Does nothing if the provider has suspended the person.
  */
 export function recoverIdentity(state: ChatState, person: PersonKey): void {
   const identities = state.table(Identities);

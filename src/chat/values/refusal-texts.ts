@@ -84,7 +84,7 @@ export const REFUSAL_TEXTS = {
   },
   'account-unconfirmed': {
     'account-unconfirmed': () =>
-      'you were invited or promoted from a device that is now lost or stolen; ask an admin to confirm your account',
+      'the device that invited or promoted you was reported lost or stolen; ask an admin to confirm your account',
   },
   'already-in-room': { 'already-in-room': (nick: string, room: string) => `${nick} is in #${room} already` },
   announcements: {
@@ -93,7 +93,8 @@ export const REFUSAL_TEXTS = {
   archived: { archived: (room: string) => hinted(`#${room} is archived`, 'its moderators can /unarchive it') },
   'bad-code': {
     'wrong-mail-code': () => 'that code is wrong, or older than an hour; enter the latest one, or ask for another',
-    'already-joined': (nick: string) => `${nick} has joined already; an admin can remove them`,
+    'already-joined': (nick: string) =>
+      `${nick} has already accepted the invitation, so it cannot be revoked; an admin can remove them`,
     'bad-terminal-code': () => 'enter the 12 letters and digits that your terminal shows',
     'join-link-ended': (status: 'revoked' | 'expired' | 'used up') =>
       `this join link is ${status}; ask an admin for a new one`,
@@ -101,7 +102,8 @@ export const REFUSAL_TEXTS = {
     'no-such-join-link': (link: number) => hinted(`there is no join link ${link}`, '/people links lists them'),
     'passkey-reused': () => 'this passkey was registered before; create a new one',
     'terminal-code-taken': () => 'somebody else has entered this code; start signing in again in your terminal',
-    'terminal-not-expected': () => 'nobody is waiting for this terminal to sign in; enter its code in the web app',
+    'terminal-not-expected': () =>
+      'this terminal cannot sign in yet; first enter the code that it shows in the web app',
     'unusable-code': () => 'this invitation or device code is malformed or already in use; create a new one',
     'wrong-code': () => 'the link or code is wrong, was already used, was revoked, or has expired; ask for a new one',
   },
@@ -120,7 +122,7 @@ export const REFUSAL_TEXTS = {
   'bad-room': {
     'bad-room': (...problem: NameProblem) => `a room name ${nameRule(problem)}`,
     'closed-auto-join': () =>
-      hinted('a room that new people start in cannot be private or archived', '/autojoin off changes that'),
+      hinted('a room that new people join automatically cannot be private or archived', '/autojoin off changes that'),
     'no-room-for-bot': (room: string) => hinted(`there is no room ${room}`, 'a member has to /join it first'),
     'not-a-conversation': () => hinted('only a direct message can be closed', '/leave a room instead'),
     'unknown-room': (room: string) => hinted(`there is no room ${room}`, '/rooms lists them'),
@@ -129,9 +131,9 @@ export const REFUSAL_TEXTS = {
     'at-sign-in-name': () => 'a name cannot contain @',
     'name-like-whole-room': () =>
       'a name cannot begin with the word channel, all, everyone, room or here, because mentioning it would notify a whole room',
-    'alert-needs-key': () => 'a report needs at least one alert, and each alert needs a key that is not empty',
-    'bad-card-link': () => 'the links of a card must begin with http:// or https://, and contain no spaces',
-    'blank-card': () => 'a card, a field or a button of the message is empty; leave it out',
+    'alert-needs-key': () => 'the request must contain at least one alert, and each alert needs a non-empty key',
+    'bad-card-link': () => 'links in a message card must begin with http:// or https://, and contain no spaces',
+    'blank-card': () => 'the message has an empty card, card field or button; remove it or give it a text',
     'heartbeat-too-short': (seconds: number) => `the interval of a heartbeat must be at least ${seconds} seconds`,
     'bad-email': () => 'that is not an e-mail address; write it like maria@example.org',
     'bad-keyword': (max: number) => `a keyword is one word of at most ${max} characters`,
@@ -167,8 +169,8 @@ export const REFUSAL_TEXTS = {
   },
   'device-removed': {
     'account-recovered': (nick: string, by: string) =>
-      `${by || 'somebody with the key of a server'} has recovered the account of ${nick}, so this device no longer works; use the new link`,
-    'device-evicted': () => 'this device was signed out to make room for a newer one; sign in again',
+      `${by || 'somebody with the key of a server'} has recovered the account of ${nick}, so this device no longer works; sign in with the recovery link`,
+    'device-evicted': () => 'this device was signed out because your account has too many devices; sign in again',
     'device-removed': (by: string) =>
       hinted(`${by} has removed this device`, 'to sign in again, use /devices add on another device'),
     'device-revoked': (nick: string) =>
@@ -183,7 +185,7 @@ export const REFUSAL_TEXTS = {
   },
   'file-too-large': {
     'file-too-large': (bytes: number, maxBytes: number) =>
-      `the file has ${formatBytes(bytes)}, which is more than the ${formatBytes(maxBytes)} allowed`,
+      `the file is ${formatBytes(bytes)}, which is more than the ${formatBytes(maxBytes)} allowed`,
     'picture-too-large': (maxBytes: number) =>
       `the picture is larger than ${formatBytes(maxBytes)}; shrink it, or let the web app do that`,
     'uploads-off': () => 'file uploads are turned off in this chat',
@@ -213,7 +215,7 @@ export const REFUSAL_TEXTS = {
       hinted(`there are ${max} locks, the most allowed`, 'an admin can /unlock some'),
     'cluster-full-of-pins': (max: number) => `this chat has ${max} pinned messages, the most allowed; unpin one first`,
     'lock-queue-full': (lock: string, waiting: number) =>
-      `the queue for the lock ${lock} is full: ${waiting} are already waiting`,
+      `the queue for the lock ${lock} is full: ${waiting} requests are already waiting`,
     'own-list-full': (max: number, list: List) => `you have ${max} ${LISTS[list]}, the most allowed; remove one first`,
     'room-full-of-pins': (max: number, room: string) =>
       `${room ? `#${room}` : 'this conversation'} has ${max} pinned messages, the most allowed; unpin one first`,
@@ -221,7 +223,7 @@ export const REFUSAL_TEXTS = {
       `#${room} has ${max} ${LISTS[list]}, the most allowed; remove one first`,
     'too-many-account-requests': () => 'too many people are waiting for their accounts to be confirmed; ask an admin',
     'too-many-auto-joins': (max: number) =>
-      hinted(`new people start in ${max} rooms, the most allowed`, '/autojoin off in one first'),
+      hinted(`new people already auto-join ${max} rooms, the most allowed`, '/autojoin off in one first'),
     'too-many-claims': (max: number, ...budget: Budget) =>
       hinted(`${usersOf(budget)} hold or wait for ${max} locks, the most allowed`, '/unlock one first'),
     'too-many-deleted-files': () => 'too many deleted files are still being erased; try again in a minute',
@@ -271,13 +273,13 @@ export const REFUSAL_TEXTS = {
   muted: {
     muted: (by: string) => `you are silenced by ${by}`,
     'muted-in-room': (room: string) => `a moderator of #${room} has silenced you there`,
-    'owner-muted': (owner: string) => `your owner, ${owner}, is silenced`,
+    'owner-muted': (owner: string) => `this bot or webhook is blocked, because its owner, ${owner}, is silenced`,
     'owner-muted-in-room': (room: string, owner: string) =>
-      `a moderator of #${room} has silenced your owner, ${owner}, there`,
+      `this bot or webhook is blocked in #${room}, because a moderator has silenced its owner, ${owner}, there`,
   },
   'nick-in-use': {
     'name-for-whole-room': (name: string) => `@${name} mentions everybody in a room; choose another name`,
-    'name-of-group': (name: string) => `that is, or looks like, the name of the group @${name}; choose another one`,
+    'name-of-group': (name: string) => `that name is too similar to the group @${name}; choose another one`,
     'invited-as-member': (nick: string) => `${nick} is invited as a member; revoke that invitation first`,
     'nick-in-use': (nick: string) => `the username ${nick} belongs to somebody else`,
     'nick-lookalike': (nick: string, other: string) =>
@@ -332,11 +334,12 @@ export const REFUSAL_TEXTS = {
       `the username ${nick} now belongs to somebody else; check whom you are writing to before you send it again`,
   },
   'no-such-nick': {
-    'no-such-conversation': (name: string) => `you have no conversation ${name}, or all its other people have left`,
+    'no-such-conversation': (name: string) =>
+      `you have no direct message ${name}, or everybody else in it has left the chat`,
     'no-such-nick': (who: PersonRef) => nobodyIs(who),
     'recipient-gone': (nick: string) => `${nick} is no longer in this chat`,
     'recipient-sends-alerts': (nick: string) =>
-      `${nick} only sends health notices to admins, and cannot receive messages`,
+      `${nick} is the system account for health notices, and cannot receive messages`,
     'recipient-is-webhook': (nick: string) => `${nick} is a webhook, and cannot receive messages`,
     'unknown-to-guest': (nick: string) => `${nick} is in none of your rooms; guests can write only to the people there`,
   },
@@ -358,7 +361,7 @@ export const REFUSAL_TEXTS = {
       hinted(`${named(who)} is not in ${room}`, '/names lists who is'),
     'person-gone': (nick: string) => `${nick} is no longer in this chat`,
     'inviter-has-link': (nick: string, inviter: string) =>
-      `${nick} has not joined yet, and ${inviter} has their invitation link; wait until they have joined`,
+      `${nick} has not joined yet, so ${inviter} could use the invitation link to gain this access; wait until ${nick} has joined`,
     'promoting-removed': (nick: string) =>
       hinted(`${nick} was removed`, `/people recover ${nick} restores the account`),
   },
@@ -368,10 +371,12 @@ export const REFUSAL_TEXTS = {
   },
   'not-allowed': {
     'beyond-chat-retention': (limit: string) => `this chat keeps no message longer than ${limit}; choose that or less`,
-    'group-gets-alerts': (name: string, nick: string) => `the alerts of ${nick} page @${name}; change that first`,
-    'group-is-fallback': (name: string, of: string) => `@${name} is the fallback of @${of}; change that first`,
+    'group-gets-alerts': (name: string, nick: string) =>
+      `cannot delete @${name}, because alerts from ${nick} are routed to that group; route them elsewhere first`,
+    'group-is-fallback': (name: string, of: string) =>
+      `cannot delete @${name}, because it is the fallback group of @${of}; change that fallback first`,
     'not-a-manager': (nick: string) => `${nick} cannot manage a group; only members and bots can`,
-    'not-for-groups': (nick: string) => `${nick} cannot be in a group, because bots and anonymous users cannot`,
+    'not-for-groups': (nick: string) => `${nick} cannot be added: groups cannot contain bots or anonymous users`,
     'only-members-send-urgent': () =>
       'guests and anonymous users cannot send urgent messages; post it as an ordinary one',
     'only-people-acknowledge': () => 'bots and anonymous users cannot acknowledge the urgent messages of others',
@@ -379,16 +384,17 @@ export const REFUSAL_TEXTS = {
     'alerts-need-room': () => 'alerts can go only to a room, not to a direct message',
     'anonymous-alert': () => 'anonymous users cannot report alerts',
     'cards-for-bots': () => 'only bots and webhooks can post cards; post plain text instead',
-    'alert-not-edited': () => 'the message of an alert is updated by its monitor, and cannot be edited',
+    'alert-not-edited': () => 'an alert message cannot be edited; only the monitoring system that sent it updates it',
     'webhook-has-alerts': (nick: string) =>
-      `${nick} has open alerts, and would stop posting alerts if it expected a heartbeat; add another webhook for the heartbeat`,
+      `${nick} has open alerts, and a heartbeat webhook cannot post alerts; create a separate webhook for the heartbeat`,
     'own-fallback': () => 'a group cannot be its own fallback; choose another group',
-    'allowance-for-members': (nick: string) => `only members are given invitations, and ${nick} has another role`,
+    'allowance-for-members': (nick: string) =>
+      `only members have an invitation allowance, and ${nick} has another role`,
     'anonymous-key': () => 'an anonymous user cannot use idempotency keys',
     'anonymous-lock': () => 'an anonymous user cannot take locks',
     'anonymous-pin': () => 'anonymous users cannot pin or unpin messages',
     'anonymous-profile': () => 'anonymous users have no profile',
-    'future-theft': () => 'that time is in the future; give the time when the theft began',
+    'future-theft': () => 'that time is in the future; give the time when the device was lost or stolen',
     'bad-end-date': () => 'the end date must be in the future, and before the year 10000',
     'bot-cannot-join': (owner: string, bot: string, room: string) =>
       hinted('a bot cannot join by itself', `${owner} can /invite ${bot} in #${room}`),
@@ -399,14 +405,13 @@ export const REFUSAL_TEXTS = {
       `this browser belongs to ${nick}; link that account to single sign-on under Devices in the web app`,
     'cannot-add': (nick: string, room: string) => `you cannot add ${nick} to #${room}; ask an admin`,
     'chat-scope': () =>
-      hinted('this token or password can only chat, not manage', 'use a device, or one that was made with --full'),
-    'competing-requests': () => 'two of these requests are for the same account; confirm only one',
-    'muting-alarms': () =>
-      'your direct messages with yourself always notify you, because security notices arrive there',
+      hinted('this token or password has no management rights', 'use a signed-in device, or create one with --full'),
+    'competing-requests': () => 'two of these requests claim the same imported account; confirm only one',
+    'muting-alarms': () => 'you cannot mute your direct messages with yourself, because security notices arrive there',
     'email-in-other-domain': () =>
       'you cannot join this chat: your e-mail address is not in an allowed domain; ask an admin',
     'email-not-linked': (nick: string) =>
-      `your address belongs to ${nick}; sign in as before and link the account under Devices in the web app, or ask an admin`,
+      `your e-mail address belongs to the account ${nick}, which is not linked to single sign-on; sign in as before and link it under Devices in the web app, or ask an admin`,
     'email-taken': (nick: string) => `that address belongs to ${nick}; remove it from that account first`,
     'email-unverified': () =>
       'you cannot join this chat: the provider has not verified your e-mail address; ask an admin',
@@ -415,7 +420,7 @@ export const REFUSAL_TEXTS = {
       hinted(`a guest cannot own the ${role} ${bot}`, `remove it, or give it a new token with /${role} renew ${bot}`),
     'has-admin': () => 'this chat has an admin already',
     'identity-taken': (holder: string, nick: string) =>
-      `that account at the provider belongs to ${holder}, not to ${nick}`,
+      `that single sign-on account belongs to ${holder}, not to ${nick}`,
     'ignoring-self': () => 'you cannot ignore yourself',
     'issuer-changed': () =>
       'the identity provider has changed, and an admin must accept that before anybody can sign in with it',
@@ -427,7 +432,7 @@ export const REFUSAL_TEXTS = {
     'only-gateways': () => 'only a gateway may do that',
     'no-channel': () =>
       hinted(
-        'nothing can notify you yet; turn on notifications in the web app, or add an e-mail address',
+        'you have no contact method yet; turn on notifications in the web app, or add an e-mail address',
         '/mail ADDRESS does that',
       ),
     'no-mailer': () => 'no running gateway has a mail server; ask whoever runs the chat to set mail in cluster.json',
@@ -440,16 +445,17 @@ export const REFUSAL_TEXTS = {
     'recovered-and-suspended': (nick: string) =>
       `the account of ${nick} was recovered, but is also suspended; ask an admin to unlink it from single sign-on, and then to recover it again`,
     'recovered-not-linked': (nick: string) =>
-      `the account of ${nick} was recovered, or its single sign-on was removed; sign in another way, then sign in again under Devices in the web app`,
+      `single sign-on was unlinked from the account of ${nick}, for example by an account recovery; sign in another way, then link it again under Devices in the web app`,
     'reserved-key': () => "this browser's key is reserved; clear the data of this site, and sign in again",
-    'sign-in-replayed': () => 'this answer of the identity provider was already used; sign in again',
+    'sign-in-replayed': () => 'this response from the identity provider was already used; sign in again',
     'sign-in-with-revoked-key': () => 'this device was removed; sign in again',
     'single-sign-on-required': () =>
       "members get into this chat only by single sign-on; open the chat's address in a browser, and sign in there",
     'unknown-provider': () =>
       'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
     'unknown-push-key': () => 'no gateway of this chat sends push notifications with this key',
-    'unused-issuer': () => 'no account was linked at that issuer; check the URL of the former identity provider',
+    'unused-issuer': () =>
+      'no account is linked to an identity provider with that URL; check the URL of the former provider',
     'webhook-has-room': (nick: string) => `${nick} is a webhook, and has only one room`,
     'webhook-only-posts': () => 'a webhook can only post messages, and only in its own room',
   },
@@ -485,7 +491,7 @@ export const REFUSAL_TEXTS = {
   'reason-needed': {
     'removal-needs-reason': (device: string) =>
       hinted(
-        'other credentials were made with this one, so say whether it was stolen',
+        'this device was used to create other credentials, so say whether it was stolen',
         `/devices stolen ${device} revokes them too, and /devices unused ${device} does not`,
       ),
   },
@@ -500,9 +506,9 @@ export const REFUSAL_TEXTS = {
   'session-gone': { 'session-gone': () => 'the session has ended' },
   suspended: {
     'device-suspended': () =>
-      'this device or token is still suspended; sign in again, or resume it in the list of devices on another one',
+      'this device or token is still suspended; sign in again, or resume it under Devices on another device',
     suspended: (nick: string) =>
-      `the identity provider no longer confirms ${nick}; to get access again, sign in with it in the web app`,
+      `the identity provider no longer confirms ${nick}; to get access again, use single sign-on in the web app`,
   },
   'text-too-long': {
     'chat-name-too-long': (max: number) => `the chat's name can have at most ${max} characters`,
@@ -514,9 +520,10 @@ export const REFUSAL_TEXTS = {
     'bot-device': () => 'a bot cannot add devices; its owner can renew its token',
     'too-many-devices': (max: number, list: 'devices' | 'passkeys') =>
       `you have ${max} ${list}, the most allowed; remove one first`,
-    'too-many-devices-ever': (max: number) => `you have had ${max} devices, the most allowed; ask for a new account`,
+    'too-many-devices-ever': (max: number) =>
+      `you have reached the lifetime limit of ${max} devices; ask for a new account`,
     'device-allowance-used': (max: number) =>
-      `you have had ${max} devices, the most allowed; ask an admin to recover your account`,
+      `you have reached the limit of ${max} devices, counting removed ones; ask an admin to recover your account`,
   },
   'too-many-keys': {
     'too-many-keys': (max: number) =>
@@ -527,9 +534,10 @@ export const REFUSAL_TEXTS = {
       `the cluster is full: it allows ${max} people; an admin can raise limits.clients`,
     'group-too-large': (max: number) => hinted(`a direct message can have at most ${max} people`, '/create a room'),
     'no-anonymous-accounts': () => 'the cluster is too full for anonymous users; an admin can raise limits.clients',
-    'invitations-open': () => 'all your invitations are in use by open links; revoke one, or ask an admin',
+    'invitations-open': () =>
+      'you cannot invite more people, because your pending invitations use up your allowance; revoke one, or ask an admin',
     'too-many-bot-names': (max: number) =>
-      `you have made ${max} bots and webhooks, the most allowed; use the name of one that you removed`,
+      `you have reached the limit of ${max} bot and webhook names; reuse the name of one that you removed`,
     'too-many-bots': (max: number) => `a member can have at most ${max} bots and webhooks; ask an admin`,
   },
   'too-many-rooms': {
@@ -576,7 +584,7 @@ function nameRule([rule, detail]: NameProblem): string {
     scripts: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean',
     digits: 'cannot mix digits of different scripts',
     length: `can have at most ${detail} characters`,
-    service: `must not look like ${detail}, to which IRC programs send passwords`,
+    service: `must not look like ${detail}, because IRC clients send passwords to that name`,
     other: 'is not valid',
   }[rule];
 }

@@ -81,6 +81,7 @@ export async function positionOfEscalation(
   const card = await inTime(session.messageAt(room, open.index));
   if (card?.type === 'error') throw unknown(card.message);
   // A reused card may still carry the escalation of an earlier firing, so check that the escalation began after this alert opened.
-  if (!card?.urgency || card.urgency.time < open.since) throw nobodyPaged('its card was firing already');
+  if (!card?.urgency || card.urgency.time < open.since)
+    throw nobodyPaged('it joined an alert message that was already firing');
   return card.position;
 }

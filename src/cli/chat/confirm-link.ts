@@ -33,8 +33,8 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const saved = joined?.balancer?.publicKey === link.balancer.publicKey ? joined : undefined;
   const known = saved?.isUnconfirmed ? undefined : saved;
   const linked = { ...link, isUnconfirmed: true };
-  // If this device has used the URL as an unconfirmed chat before, keep treating it as one. Confirming it now would switch to other
-  // keys, so the user's account would depend on whether a balancer happens to answer.
+  // If this device has already used the link's URL as an unconfirmed chat, do not try to confirm it now. A confirmed chat uses other
+  // keys on this device, and a key identifies an account, so the user's account would depend on whether a balancer happens to answer.
   if (!known && !targetOf(flags, linked).addresses.isNew) return saved?.url === link.url ? saved : linked;
 
   const withoutUrl = { ...link, url: known?.url };
@@ -52,7 +52,7 @@ export async function confirmLink(link: KeyFile | undefined, flags: SessionFlags
   const lender = [withoutUrl, saved].find((key) => key && hasGivenUrl(key));
   if (!lender && isSavedCurrent) {
     // Either the link or the saved chat may be an impostor, so do not send this link's code to the saved chat.
-    const problem = `${unconfirmed.url} claims to be your chat at ${saved.url}, which does not have that address`;
+    const problem = `${unconfirmed.url} claims to be your chat at ${saved.url}, but your chat does not list that address`;
     throw new ExitError(
       EXIT.failure,
       sanitizeLine(`${problem}; only if you trust the link, delete ${joinedKeyFile()}`),

@@ -43,7 +43,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
       await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
       return tell(`the link for ${nick} no longer works`);
     }
-    if (isSelf && mail) throw usageError('--mail: a link for your own account is not mailed; leave it out');
+    if (isSelf && mail) throw usageError('--mail: a link for your own account cannot be mailed; omit --mail');
     if (!isSelf) await tellEffect(user, { nick, rooms: [room ?? ''], guest: flags.guest });
     if (flags.guest && room !== undefined) {
       const guest = await done(session.invite({ type: 'invite-guest', nick, room, until }));

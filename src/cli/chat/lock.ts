@@ -129,7 +129,7 @@ class LockedRun {
     const guarded = await guard.ended;
     const stopped = (status: number, why: string) => new ExitError(status, `${why}, so the command was stopped`);
     if (guarded === 'too-late' || lost?.code === LEASE_OVER)
-      throw stopped(EXIT.unconfirmed, `the lease of ${name} was not renewed in time`);
+      throw stopped(EXIT.unconfirmed, `the lease of the lock ${name} was not renewed in time`);
     if (lost) throw stopped(EXIT.failure, sanitizeLine(lost.message));
     if (guarded === 'killed') throw stopped(EXIT.failure, 'the watchdog process of synod lock was killed');
     if (typeof end !== 'object') return typeof end === 'number' ? end : signalStatus(end);

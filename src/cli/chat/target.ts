@@ -119,7 +119,7 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   const endpoints = named ?? endpointsOf(config);
   if (portsOf(config).some(({ domain, address }) => domain === 'servers' && endpoints.includes(address))) {
     const where = endpointsOf(config).join(' or ');
-    throw usageError(`--connect ${flags.connect}: only servers connect there; clients connect to ${where}`);
+    throw usageError(`--connect ${flags.connect}: that port is only for servers; clients connect to ${where}`);
   }
   const security = clientSecurity(config, key);
   const clientKey = readClientKey(key ?? keyFileOf(config, CLIENT));

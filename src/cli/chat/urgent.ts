@@ -45,7 +45,7 @@ export async function followUrgent(
   const fetch = async (where: WhichRoom) => {
     const found = await user.session.messageAt(where, index);
     if (found?.type === 'error')
-      throw new ExitError(EXIT.failure, `posted, but its state is unknown: ${found.message}`);
+      throw new ExitError(EXIT.failure, `the urgent message was posted, but its state is unknown: ${found.message}`);
     return found?.position === position && !found.deleted ? found : undefined;
   };
   let message = await user.inTime(fetch(room));

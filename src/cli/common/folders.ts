@@ -69,7 +69,9 @@ export async function correctOwner(config: ClusterConfig, server: ServerConfig):
 export function withoutOwner(dataDir: string, cause: unknown): ExitError {
   const what = 'has files, but no owner.json that says which server they belong to';
   const empty = 'An empty folder gets its data from the other servers, or from synod restore';
-  return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
+  return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move the files away. ${empty}`, {
+    cause,
+  });
 }
 
 /** Saves a disk event in a data folder, so that the server reports it at its next start. @throws system errors */

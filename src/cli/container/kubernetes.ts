@@ -59,7 +59,7 @@ export async function preparePod(flags: ConfigFlags & { secret: string; host: st
   const isHere = ({ pub }: ServerConfig) => hostOf(pub) === host;
   if (!mounted.servers.some(isHere))
     throw usageError(
-      `--host ${host}: has no server, allowed: ${hostsIn(mounted).join(', ')}; undo the change of replicas`,
+      `--host ${host}: the configuration has servers only on ${hostsIn(mounted).join(', ')}; scale the StatefulSet back to its original size`,
     );
   const othersKeys = mounted.servers.filter((one) => !isHere(one)).map(({ id }) => `${serverHolder(id)}.key`);
   await nameHost(folder, host);

@@ -142,7 +142,7 @@ export function refuseUnrestorable(config: ClusterConfig): void {
     ]);
   }
   if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
-    const why = 'a restored cluster takes its members from "servers" alone';
+    const why = 'a restored cluster takes its members only from the setting "servers"';
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
 }

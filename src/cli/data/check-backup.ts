@@ -45,7 +45,9 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
     });
     if (logIds.length > 0 && (await recordSuccess(config, transport, restoreTestOf(subject)))) return summary;
     const unknown =
-      logIds.length > 0 ? 'the cluster could not record the result' : 'no server answers to confirm that it is theirs';
+      logIds.length > 0
+        ? 'the cluster could not record the result'
+        : 'no server answers to confirm that the backup is of this cluster';
     throw new ExitError(EXIT.unreachable, `${summary}, but ${unknown}; see synod status, and check again`);
   });
 }

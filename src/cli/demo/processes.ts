@@ -76,14 +76,14 @@ export class DemoProcesses {
   async wipe(name: string): Promise<void> {
     const config = configOf({ config: this.folder });
     const server = config.servers.find(({ id }) => name === `server ${id}`);
-    if (!server) throw new Error('a balancer stores nothing; select a server with F9');
+    if (!server) throw new Error('a balancer has no data to wipe; select a server with F9');
     const others = config.servers.map(({ id }) => id).filter((id) => id !== server.id);
     const running = others.filter((id) => !this.faults.has(`server ${id}`));
     const transport = transportOf(config, serverKeys(config).security);
     const replies = await requestFrom(config, transport, running, { type: 'StatusRequest' }, 'StatusReply');
     await transport.close();
     if (replies.filter(({ status }) => isInStep(status)).length < others.length)
-      throw new Error(`${name} is not wiped, as that is safe only while both others are healthy`);
+      throw new Error(`${name} was not wiped: that is safe only while both other servers are healthy`);
     await this.kill(name);
     await rm(server.dataDir, { recursive: true, force: true });
     this.faults.set(name, 'wiped');

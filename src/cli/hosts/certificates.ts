@@ -31,5 +31,6 @@ export function checkOwnCertificate(config: ClusterConfig, names: readonly strin
   const covers = (name: string) =>
     isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' });
   const lacking = names.filter((name) => !covers(name));
-  if (lacking.length > 0) throw new ConfigError([`${file}: is not valid for ${lacking.join(', ')}; get one that is`]);
+  if (lacking.length > 0)
+    throw new ConfigError([`${file}: the certificate does not cover ${lacking.join(', ')}; replace it`]);
 }

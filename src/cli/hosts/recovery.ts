@@ -53,7 +53,11 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   const hasAllKeys = config.servers.every(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);
   if (earlier?.to === to) return earlier;
-  if (!hasAllKeys) throw new ExitError(EXIT.config, `${file}: is for ${earlier?.to}, not ${to}; run synod deploy`);
+  if (!hasAllKeys)
+    throw new ExitError(
+      EXIT.config,
+      `${file}: this recovery file names the bucket ${earlier?.to}, but backup.to is ${to}; run synod deploy to update the file on all hosts`,
+    );
   const text = formatRecovery(earlier ? { ...earlier, to } : await newRecovery(file, to));
   inFolder(file, 'cannot be written', () =>
     earlier ? replaceFile(file, text, { flush: true }) : createSecretFile(file, text),
@@ -71,7 +75,7 @@ async function newRecovery(file: string, to: string): Promise<Recovery> {
   const settings = settingsInEnvironment();
   if (await hasRestorePoints({ file, to, settings })) {
     const advice = "put your copy of this file back, or, if the backup is another cluster's, point backup.to elsewhere";
-    throw new ExitError(EXIT.config, `${file}: not found, but ${to} has a backup; ${advice}`);
+    throw new ExitError(EXIT.config, `${file}: not found, but needed to decrypt the backup in ${to}; ${advice}`);
   }
   return { file, to, settings, identity: await (await import('../../tools/backup/bucket')).newIdentity() };
 }

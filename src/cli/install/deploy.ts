@@ -178,7 +178,7 @@ function refuseServiceFolder(config: ClusterConfig): void {
   // there, which root would then follow or install.
   if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
     throw usageError(
-      `${HOME}: belongs to the service, so deploying from it is unsafe; use the folder that synod init made, or copy ${FILE} and ${KEYS} to a new one`,
+      `${HOME}: the service user can write to this folder, so deploying from it is unsafe; use the folder that synod init made, or copy ${FILE} and ${KEYS} to a new one`,
     );
 }
 

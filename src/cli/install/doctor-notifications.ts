@@ -27,7 +27,7 @@ async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[
   return [
     (isHost ? problem : warning)(
       `this host cannot send mail: ${why}`,
-      'check the mail server, and mail in cluster.json',
+      'check the mail server, and the setting "mail" in cluster.json',
     ),
   ];
 }

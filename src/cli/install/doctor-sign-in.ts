@@ -16,7 +16,7 @@ import { connectionTo, targetOf } from '../chat/target';
 import { connectAsGateway } from '../run/gateway-cluster';
 
 const TIMEOUT_MS = 5000;
-const ELSEWHERE = 'each gateway needs it; if none runs here, run synod doctor on a host with one';
+const ELSEWHERE = 'each gateway needs this file; if no gateway runs here, run synod doctor on a host that has one';
 /** A random value that the checks use as a dummy device key, token and nonce. */
 const UNKNOWN = keyText(thisMachine.randomBytes(32));
 
@@ -44,7 +44,7 @@ export async function* checkProvider(oidc: OidcConfig, redirectUri: string): Asy
   const provider = await Provider.discover(oidc, secret, thisMachine.clock).catch(describeError);
   if (typeof provider === 'string')
     return yield problem(
-      `discovery at ${issuer} fails: ${provider}`,
+      `OpenID Connect discovery at ${issuer} fails: ${provider}`,
       'check signIn.oidc.issuer, and that the provider runs',
     );
   const binding = { state: UNKNOWN, nonce: UNKNOWN, verifier: UNKNOWN };
@@ -61,7 +61,7 @@ export async function* checkProvider(oidc: OidcConfig, redirectUri: string): Asy
   yield why
     ? problem(
         `cannot check people's accounts with the provider: ${why}`,
-        `compare ${file} with the secret of ${clientId}, allow it refresh tokens, and check signIn.oidc.preset`,
+        `compare ${file} with the secret of ${clientId}, allow refresh tokens for that client, and check signIn.oidc.preset`,
       )
     : ok(`the provider accepts the client ${clientId} and its secret`);
   requireOwnerOnly(file);
@@ -78,7 +78,7 @@ async function* checkGateway(redirectUri: string): AsyncGenerator<Verdict> {
   else if (response)
     yield problem(
       `the gateway cannot start a sign-in: status ${response.status}`,
-      'read its log, and restart it if signIn has changed',
+      'read the log of the gateway, and restart it if the setting "signIn" has changed',
     );
 }
 
@@ -96,7 +96,7 @@ async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
   await connection.transport.close();
   if (health?.[0]) yield* checkHealth(health[0], thisMachine.clock.wallMs());
   if (!answer)
-    yield warning('the servers do not answer, so the gateway key was not checked', 'try again when they serve');
+    yield warning('the servers do not answer, so the gateway key was not checked', 'try again when they are up');
   else if (answer.type !== 'error') yield ok('the servers accept the issuer and the gateway key');
   else if (answer.code === 'not-found') yield problem(answer.message);
   else
@@ -112,8 +112,9 @@ export function* checkHealth({ linked, checked, undecided, lack, at }: RowOf<'si
     yield problem(`accounts are linked at the former issuer ${issuer}`, advice);
   }
   const people = `${checked} of ${linked} linked people can be checked with the provider`;
-  if (linked === 0) yield warning('nobody is linked, so it is unknown whether people can be checked', 'sign in once');
-  else yield checked === linked ? ok(people) : warning(people, 'the others must sign in again, with a refresh token');
+  if (linked === 0)
+    yield warning('nobody uses single sign-on yet, so the periodic account checks are untested', 'sign in once');
+  else yield checked === linked ? ok(people) : warning(people, 'the others must sign in again to get a refresh token');
   if (lack === '') return;
   const refusal = `the last refused sign-in, at ${new Date(at).toISOString()}, lacked ${lack}`;
   yield nowMs - at > DAY_MS ? ok(refusal) : warning(refusal, 'if it should have worked, see docs/how-to/sign-in.md');

@@ -154,7 +154,7 @@ function hostsOf({ servers, hosts, url }: InitFlags): readonly string[] {
 function balancersOf({ balancers, hosts }: InitFlags, servers: number): number {
   if (hosts === undefined) return balancers ?? 1;
   if (balancers === undefined) return servers;
-  throw usageError(`--balancers ${balancers}: with --hosts, each host has one; leave this option out`);
+  throw usageError(`--balancers ${balancers}: with --hosts, each host gets one balancer; leave this option out`);
 }
 
 function checkedHosts(text: string, servers: number | undefined, url: string | undefined): readonly string[] {
@@ -168,8 +168,7 @@ function checkedHosts(text: string, servers: number | undefined, url: string | u
   const taken = new Set([FILE, KEYS]);
   for (const host of hosts) {
     if (!/^[[A-Za-z0-9]/.test(host) || !isAddress(`tcp://${host}:1`)) throw refuse(host, 'not a name or an IP address');
-    if (taken.has(folderOf(host)))
-      throw refuse(host, `name each host once, and none that is called ${KEYS} or ${FILE}`);
+    if (taken.has(folderOf(host))) throw refuse(host, `host names must be unique, and must not be ${KEYS} or ${FILE}`);
     taken.add(folderOf(host));
     if (url && hosts.length > 1 && !isLoopbackHost(host) && folderOf(host) === hostOf(url))
       throw refuse(host, NEEDS_OWN_NAME);

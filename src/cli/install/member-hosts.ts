@@ -27,7 +27,7 @@ export function serverWordsOf(
     const host = word.toLowerCase();
     const there = config.servers.filter(({ pub }) => hostOf(pub) === host);
     if (action === 'remove' || (action === 'replace' && at < words.length / 2)) {
-      if (there.length === 0) throw usageError(`${word}: has no server; synod members lists the hosts`);
+      if (there.length === 0) throw usageError(`${word}: no server is on that host; synod members lists the hosts`);
       return there.map(({ id }) => String(id));
     }
     // If the configuration already lists a server on this host, an earlier attempt to add it was interrupted. Reuse that server.

@@ -269,7 +269,7 @@ function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, repor
   const missing = latest.members.find((id) => !servers.some((server) => server.id === id));
   if (!missing) return;
   throw new ConfigError([
-    `${file}: was written before server ${missing} became a member; run this with the newest copy`,
+    `${file}: was written before server ${missing} became a member; run this command with the newest copy of that file`,
   ]);
 }
 

@@ -30,7 +30,7 @@ export function releaseFiles(root: string): readonly string[] {
   const refuse = (why: string) => new ExitError(EXIT.failure, `${root}: ${why}`);
   const read = (file: string) => JSON.parse(readFileSync(path.join(root, file), 'utf8'));
   const has = (file: string) => existsSync(path.join(root, file));
-  if (!has(LOCK)) throw refuse(`has no ${LOCK}; run this from a checkout, or from the file of npm run release`);
+  if (!has(LOCK)) throw refuse(`has no ${LOCK}; run this from a Git checkout, or a package built by npm run release`);
   const libraries = Object.entries<Locked>(read(LOCK).packages).filter(
     ([folder, { dev, optional }]) => folder !== '' && !dev && (!optional || has(folder)),
   );

@@ -47,5 +47,6 @@ async function checkNothingIsLeft(config: ClusterConfig, acknowledged: readonly 
   const transport = transportOf(config, keys.security);
   const { incidents = [] } = await fetchFullReport(config, transport, keys).finally(() => transport.close());
   const left = incidents.find((one) => one.kind !== 'repair' && !acknowledged.includes(formatDiskEvent(one)));
-  if (left) throw new ExitError(EXIT.failure, `still open: ${left.text}; try again once that server has caught up`);
+  if (left)
+    throw new ExitError(EXIT.failure, `not acknowledged: ${left.text}; try again once that server has caught up`);
 }

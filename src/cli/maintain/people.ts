@@ -249,7 +249,7 @@ async function reportSuspects(user: UserSession, nick: string, since?: number) {
 export async function confirmAccounts(numbers: readonly string[], flags: SessionFlags): Promise<void> {
   const wrong = numbers.find((one) => !/^\d{1,15}$/.test(one));
   if (wrong !== undefined)
-    throw usageError(`${wrong}: not a number; give the account numbers from the recovery, or from /people waiting`);
+    throw usageError(`${wrong}: not a number; give the numbers that synod people recover or /people waiting printed`);
   const ids = numbers.map(Number);
   await postAsAdmin(flags, { type: 'confirm-accounts', ids, on: true });
   printResult(flags, { ids }, 'the accounts can sign in again');

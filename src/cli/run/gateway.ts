@@ -153,7 +153,7 @@ export function checkGateway({ host, port, webPort, name, tlsCert, tlsKey, tlsPo
     throw usageError('--tls-cert and --tls-key: each needs the other; give both');
   }
   if (tlsPort !== undefined && (tlsCert === undefined || (tlsPort !== 0 && [port, webPort].includes(tlsPort))))
-    throw usageError(`--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
+    throw usageError(`--tls-port ${tlsPort}: must differ from the other ports, and needs --tls-cert and --tls-key`);
   if (proxy !== undefined && !proxy.split(',').every(isNetwork))
     throw usageError(`--proxy ${proxy}: expected ${A_NETWORK}; separate several with commas`);
   if (!isLoopback(host) && proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {

@@ -58,6 +58,6 @@ export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostP
     parts.push({ name: 'gateway', kind: 'gateway', flags: { ...options, ...common('gateway') } });
   }
   if (parts.length > 0) return parts;
-  const advice = `write the name that those addresses use for this host into the file ${THIS_HOST_FILE} in the same folder`;
-  throw new ConfigError([`${config.file}: no server or balancer in it has an address of this host; ${advice}`]);
+  const advice = `write the name of this host, as the configuration spells it, into the file ${THIS_HOST_FILE} in the same folder`;
+  throw new ConfigError([`${config.file}: lists no server or balancer with an address of this host; ${advice}`]);
 }

@@ -230,7 +230,7 @@ class Host {
         this.wanted.filter(({ kind }) => kind !== 'server'),
       );
     const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
-    if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
+    if (continues) log.warn(`continuing without ${name === ALL ? 'the server of this host' : name}`);
     return continues;
   }
 

@@ -238,7 +238,7 @@ async function repair(
     log.error(damage.message);
     throw error;
   });
-  log.warn(`${damage.message}; moved it to ${dataDir}/${aside}, and getting what is missing from the other servers`);
+  log.warn(`${damage.message}; moved it to ${dataDir}/${aside}; fetching the missing data from the other servers`);
 }
 
 function noteFork(disk: FolderDisk, id: number, folder: string): Promise<void> {

@@ -41,7 +41,7 @@ export class ClusterWatch {
       const config = this.configNow();
       // The checks can fail, for example when no file descriptor is left. That must not stop the server.
       Promise.all([this.probes.run(config, hostOfServer(config, this.id)), this.run(config, server, keeping)]).catch(
-        (error: Error) => this.log.warn(`the checks could not run: ${error.message}`),
+        (error: Error) => this.log.warn(`the health checks of the cluster could not run: ${error.message}`),
       );
     });
   }

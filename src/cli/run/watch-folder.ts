@@ -28,7 +28,7 @@ export function watchFolder(server: Running, dataDir: string, hasPeers: () => bo
   };
   const onGone = async (): Promise<Error> => {
     const text = `${dataDir}: was deleted or replaced while the server ran`;
-    if (hasPeers()) return new ExitError(EXIT.disk, `${text}; start it again, and it fetches its data from the others`);
+    if (hasPeers()) return new ExitError(EXIT.disk, `${text}; restart the server to fetch the data from the others`);
     await preventRestart();
     return new ExitError(EXIT.data, `${text}; put it back, or restore a backup`);
   };

@@ -31,7 +31,7 @@ function refuseOldName(file: string): void {
   if (path.basename(file) === FILE && existsSync(beside(OLD_FILE)))
     throw new ConfigError([`${beside(OLD_FILE)}: this file has a new name; rename it to ${FILE}`]);
   if (path.basename(file) === OLD_FILE && existsSync(beside(FILE)))
-    throw new ConfigError([`${file}: was renamed; use --secret ${beside(FILE)}`]);
+    throw new ConfigError([`${file}: this file has a new name; use --secret ${beside(FILE)}`]);
 }
 
 export function newGatewaySecret(): Uint8Array {

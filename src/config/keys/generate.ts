@@ -91,7 +91,7 @@ async function locked(config: ClusterConfig, change: () => Promise<void>): Promi
     const { code } = cause as NodeJS.ErrnoException;
     if (code === 'ENOENT') readPublicKeys(config, []);
     if (code !== 'EEXIST') throw cause;
-    throw new ConfigError([`${lock}: somebody else is changing the keys; if not, delete this file`], { cause });
+    throw new ConfigError([`${lock}: another process is changing the keys; if none is, delete this file`], { cause });
   }
   try {
     await change();

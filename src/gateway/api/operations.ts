@@ -80,7 +80,7 @@ function actionOf(form: Pick<JsonForm, 'action'>, values: Values): Action {
 
 function commandOf(action: Action): PlainCommand {
   if (action.type === 'problem') fail('bad-input', action.message);
-  if (action.type !== 'command') throw new SchemaError('the field room has to be the name of a room');
+  if (action.type !== 'command') throw new SchemaError('the field "room" has to be the name of a room');
   return action.command as PlainCommand;
 }
 
@@ -189,7 +189,7 @@ function answerOf(given: unknown): AnswerCommand {
   const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
   if (!form)
     throw new SchemaError(
-      `each item in answers needs one of these types: ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`,
+      `each item in the field "answers" needs one of these types: ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`,
     );
   return commandOf(actionOf(form, fromExactJson(form.fields, given, { type: true }))) as AnswerCommand;
 }
@@ -211,7 +211,7 @@ const ADVANCE: Operation = {
   result: objectOf({ refused: optional(PROBLEM) }),
   async run(caller, { answers, ...step }) {
     if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
-      throw new SchemaError(`the field answers has to be a list of at most ${MAX_ANSWERS} commands`);
+      throw new SchemaError(`the field "answers" has to be a list of at most ${MAX_ANSWERS} commands`);
     const advance = { type: 'advance', ...(step as ValuesOf<typeof STEP>), answers: answers.map(answerOf) } as const;
     const unsendable = refusalOf(advance, caller.connection.limits.textBytes);
     if (unsendable) throw new HttpError(unsendable);
@@ -291,7 +291,7 @@ function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fie
     result: objectOf(RESULTS[type]),
     async run({ session }, values) {
       const action = actionOf(form, values);
-      if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
+      if (action.type !== 'query') throw new SchemaError('the field "room" has to be the name of a room');
       const { type: _, id, ...result } = orThrow(await session.sendQuery(action.query));
       return 'items' in result ? listsOf(result) : result;
     },

@@ -68,7 +68,7 @@ async function sourceOf(
   const body = await readBody(request, caller);
   const { fields, files } = await parseForm(request, caller, body);
   const [file] = files;
-  if (!file || files.length > 1) throw new SchemaError('the form has to have exactly one file that is not empty');
+  if (!file || files.length > 1) throw new SchemaError('the form must contain exactly one non-empty file');
   const query = new URLSearchParams([...new URLSearchParams(queryOf(request)), ...Object.entries(fields)]);
   if (!query.has('name')) query.set('name', file.name);
   return { query, content: inMemory(file.content) };

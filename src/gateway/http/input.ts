@@ -232,7 +232,7 @@ export async function fileInForm(request: PendingRequest, bytes: number): Promis
 }
 
 export function wrongLength(bytes: number): HttpError {
-  return new HttpError({ code: 'bad-request', message: `the upload does not have the announced ${bytes} bytes` });
+  return new HttpError({ code: 'bad-request', message: `the upload differs from its declared size of ${bytes} bytes` });
 }
 
 interface Part {

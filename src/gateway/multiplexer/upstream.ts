@@ -221,7 +221,7 @@ export class Upstream {
     this.isOutageReported = true;
     if (this.onStopped) return this.onStopped();
     const cause = this.status.state === 'online' ? 'no server has accepted this gateway yet' : this.status.reason;
-    this.options.log.warn(`clients have to wait: ${cause}`);
+    this.options.log.warn(`this gateway cannot serve its clients now: ${cause}`);
     const reason = ['waiting', 'no-majority'].includes(this.status.state) ? this.status.reason : UNREACHABLE;
     this.listener.onOutage(this.codec.encodeMessage({ type: 'state', majority: false, reason }));
   }

@@ -86,5 +86,5 @@ async function edit(call: Call, chunks: Fields[], action: 'append' | 'stop') {
     if (action === 'append' || conflicts > 0) await call.pause(APPEND_MS);
     if (await call.submitFirst(`${message.position} ${message.text}`, { type: 'edit', ...at, text })) return response;
   }
-  throw tooMany('other calls are changing this stream');
+  throw tooMany('other API calls are updating this streamed message');
 }

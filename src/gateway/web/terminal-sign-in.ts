@@ -52,7 +52,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
         !/^[\w.-]+$/.test(device) ||
         device.length > MAX_TERMINAL_NAME
       )
-        throw new SchemaError('the secret or the name of the device is malformed; use synod chat URL');
+        throw new SchemaError('the sign-in request has a malformed secret or device name; use synod chat URL');
       if (unanswered >= MAX_UNANSWERED || !throttle.mayTry('', env.address, connection.machine.clock.monotonicMs()))
         throw tooMany('too many terminals are signing in');
       request.setTimeout();

@@ -192,7 +192,7 @@ export class DiskEventReports {
     } else if (gap && nowMs >= gap.warnAtMs && context.state() !== 'restoring') {
       gap.warnAtMs = Number.POSITIVE_INFINITY;
       const advice =
-        'start all the other servers. If none has that round, continue with synod backup --without-majority (docs/how-to/recover.md)';
+        'start all the other servers. If no server has that round of the log, continue with synod backup --without-majority (docs/how-to/recover.md)';
       context.log(
         'error',
         `this server cannot vote until another one sends round ${context.view().committed}: ${advice}`,

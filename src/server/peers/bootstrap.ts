@@ -133,10 +133,10 @@ export class Bootstrap {
     if (this.lacksPermit && this.logs.ahead.length === 0)
       return log(
         'warn',
-        `this server has no data, and waits for one that has. Start the other servers; if all their data folders are empty, ${ADVICE.empty}`,
+        `this server has no data, and waits to copy them from another server. Start the other servers; if all their data folders are empty, ${ADVICE.empty}`,
       );
     const text = this.isWaiting
-      ? 'this server was restored, and waits for a majority of the servers: restore the same backup for them, and start them'
+      ? 'this server was restored, and waits for a majority of the servers: restore the same backup on the others, and start them'
       : 'this server has no data, and waits until a majority of the servers has the same log: see synod status';
     log('warn', text);
   }

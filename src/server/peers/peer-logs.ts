@@ -112,7 +112,7 @@ export class PeerLogs {
     const known = this.peerLogs.get(from);
     if (known?.logId === logId) return known;
     if (areOtherLogs(logId, this.logId)) {
-      const text = `server ${from} has another log (log ID ${logId}, here ${this.logId}): ignoring its messages`;
+      const text = `server ${from} has another log (its ID is ${logId}, ours is ${this.logId}): ignoring its messages`;
       this.context.log('warn', text);
     }
     const peerLog = { logId, isForked: false, led: undefined, leads: false };

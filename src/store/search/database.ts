@@ -448,7 +448,7 @@ function refuseOldSqlite(db: Database): void {
   const version = String(db.get('SELECT sqlite_version() AS version')?.version);
   if (version.localeCompare(MIN_SQLITE, 'en', { numeric: true }) >= 0) return;
   throw new Error(
-    `search is off, because SQLite ${version} keeps erased words; install the node-sqlite3-wasm that Synod's package.json names`,
+    `search is off, because SQLite ${version} would keep the words of erased messages in the index; install the node-sqlite3-wasm that Synod's package.json names`,
   );
 }
 

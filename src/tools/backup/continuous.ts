@@ -245,7 +245,7 @@ async function placeAmong(points: RestorePoints, tail: LogTail, owner: string | 
     if (manifest.generation > newest.generation && isRecent)
       throw new ExitError(
         EXIT.data,
-        `${points.destination.place}: the cluster from which this one was restored still runs, and writes to this backup; stop it and wait an hour, or point backup.to elsewhere`,
+        `${points.destination.place}: this cluster is a restored copy, and the original cluster still writes to this backup; stop the original and wait an hour, or point backup.to elsewhere`,
       );
     if (isRolledBack(tail, manifest))
       throw refusal('the backup there has messages that the cluster has lost in a rollback');

@@ -97,7 +97,7 @@ export class FolderDestination implements Destination {
     } catch (cause) {
       const code = errorCode(cause);
       const isFull = code === 'ENOSPC' || code === 'EDQUOT';
-      const advice = isFull ? 'free space there' : 'check that it is mounted, and its owner and mode';
+      const advice = isFull ? 'free space there' : 'check that it is mounted, and its owner and permissions';
       throw new ExitError(EXIT.disk, `${this.place}: ${failure} (${code}); ${advice}`, { cause });
     }
   }

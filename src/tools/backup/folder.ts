@@ -92,7 +92,7 @@ export async function withBackup<Result>(
     }
     if (mode === 'read') throw noBackup(folder);
     if (entries.includes(ROUNDS))
-      throw new ExitError(EXIT.data, `${folder}: holds a continuous backup; name an empty folder for a full one`);
+      throw new ExitError(EXIT.data, `${folder}: holds a continuous backup; name an empty folder for a full backup`);
     const other = entries.find((entry) => !UNFINISHED.includes(entry));
     if (other) throw new ExitError(EXIT.data, `${folder}: holds ${other} and is not a backup; name an empty folder`);
   }

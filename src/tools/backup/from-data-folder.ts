@@ -100,7 +100,7 @@ function withProgressFile(
   const fd = inFolder(file, 'cannot be written', () => openSync(file, 'w'));
   try {
     if (last !== '' && Number(last) < before) {
-      const advice = `add --before ${last} to leave it out, or run this again to try once more`;
+      const advice = `add --before ${last} to stop before that round, or run this command again to retry`;
       throw new ExitError(
         EXIT.failure,
         `${folder}: the previous backup crashed while applying round ${last}; ${advice}`,

@@ -69,7 +69,7 @@ async function refuseFork(points: RestorePoints, chosen: Chosen, newestFirst: re
   for (const point of newestFirst) {
     const { generation = 0 } = (await points.manifestOf(point)) ?? {};
     if (generation <= chosen.manifest.generation || !(await ifComplete(points, point))) continue;
-    const choice = `--at ${timeOf(point)} for the restored one, or --at ${timeOf(chosen.point)} for the original`;
+    const choice = `--at ${timeOf(point)} for the restored cluster, or --at ${timeOf(chosen.point)} for the original`;
     const what = 'a restored cluster and its original have both written to this backup, and their messages may differ';
     throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
   }

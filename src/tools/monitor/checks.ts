@@ -264,7 +264,8 @@ function ofCertificates(probes: readonly HostProbe[], config: ClusterConfig, now
 }
 
 function ofValidity(name: string, leftMs: number, lifetimeMs: number): Verdict {
-  const advice = "renew it, or read the proxy's log. Renewal can fail while a dead host is still in DNS";
+  const advice =
+    "renew the certificate, or read the proxy's log. Renewal can fail while DNS still lists a host that is down";
   if (leftMs <= 0) return problem(`${name} expired ${formatDuration(-leftMs)} ago`, advice);
   const text = `${name} expires in ${formatDuration(leftMs)}`;
   return leftMs <= Math.min(SOON_MS, SOON_SHARE * lifetimeMs) ? warning(text, advice) : ok(text);
@@ -333,7 +334,7 @@ function ofContinuous(subject: string, health: BackupHealth | undefined, backup:
   if (isOnDataDisk) return warning(`${name} is on the same disk as the data`, SET_BACKUP);
   const isLate =
     Math.min(successAgeMs ?? uptimeMs, uptimeMs) > MISSED_BACKUPS * backup.everyMinutes * 60_000 + SLOW_RUN_MS;
-  return isLate ? warning(`${name} ${age}`, 'only synod run makes these backups; read its log') : ok(`${name} ${age}`);
+  return isLate ? warning(`${name} ${age}`, 'backups are made by synod run; read its log') : ok(`${name} ${age}`);
 }
 
 function ofFullBackup({ backup }: ServerStatus, health: BackupHealth | undefined, maxAgeHours: number): Verdict {

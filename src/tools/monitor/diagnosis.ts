@@ -83,7 +83,10 @@ const SAME_KEYS = 'copy the newest keys/public.json to all hosts';
 
 /** For each kind of connection failure: its description, and the advice for the operator. */
 const REACH_TEXTS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, string]>> = {
-  closed: ['the connection is refused', 'start it. If it runs, check its address, its "listen" and the firewall'],
+  closed: [
+    'the connection is refused',
+    'start that process. If it runs, check its address, its "listen" setting and the firewall',
+  ],
   silent: ['no answer', 'check that its host is up, and that firewalls and routes let TCP through in this direction'],
   'unknown-name': ['the name is unknown', 'add the name to DNS or /etc/hosts, or put an IP address into cluster.json'],
   'slow-name': [
@@ -94,7 +97,7 @@ const REACH_TEXTS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, str
   'other-key': ['it does not have the expected key', `${SAME_KEYS}, and restart it if it got a new key`],
   'no-handshake': [
     'the port is open, but there is no handshake',
-    'see whether it hangs, or another program has the port',
+    'check whether that process hangs, or another program is using the port',
   ],
 };
 
@@ -136,7 +139,7 @@ function ofVersions(checked: readonly Checked[]): readonly Verdict[] {
 
 /** Compares settings only between hosts with the same version, because defaults differ between versions. */
 function ofSettings(hosts: readonly Checked[]): readonly Verdict[] {
-  const advice = 'give all the same cluster.json, and restart those that started with another one';
+  const advice = 'copy the same cluster.json to all hosts, and restart the processes that started with a different one';
   return grouped(hosts, versionOf)
     .filter((same) => same.length > 1)
     .map((same) => {
@@ -159,7 +162,7 @@ function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
     const offMs = aheadMs - middle.aheadMs;
     if (Math.abs(offMs) <= CLOCK_MS + errorMs + middle.errorMs) return [];
     const text = `${name} is ${formatDuration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} the others`;
-    return [(isServer ? problem : warning)(text, 'keep its clock right: timedatectl set-ntp true')];
+    return [(isServer ? problem : warning)(text, 'synchronize its clock: timedatectl set-ntp true')];
   });
   const bounds = clocks.flatMap(({ aheadMs, errorMs }) => [aheadMs - errorMs, aheadMs + errorMs]);
   return orElse(verdicts, `within ${Math.ceil(Math.max(...bounds) - Math.min(...bounds))} ms on ${names(clocks)}`);
@@ -187,12 +190,13 @@ function ofDisk(name: string, disk: DiskCheck | undefined, electionTimeoutMs: nu
   }
   if (disk.error !== '') {
     const text = `${name} cannot write to its data folder (${disk.error})`;
-    return [problem(text, 'check its free space, its owner and dmesg')];
+    return [problem(text, 'check the free space, the owner of the folder, and dmesg')];
   }
   const syncMs = disk.syncUs / 1000;
   const text = `${name}: a sync takes ${syncMs.toFixed(1)} ms`;
   if (syncMs <= SLOW_SYNC_MS) return [ok(text)];
-  const advice = 'posts and elections wait for syncs: put "dataDir" on a local SSD that nothing else keeps busy';
+  const advice =
+    'slow disk syncs delay posts and leader elections: put "dataDir" on a local SSD that nothing else keeps busy';
   return [(syncMs > electionTimeoutMs ? problem : warning)(text, advice)];
 }
 
@@ -231,8 +235,8 @@ function ofRedundancy({ checks, chatHosts }: Examination): readonly Verdict[] {
       isOnly(named) && "it is the only working host that the chat's name leads to",
     ].filter((reason) => reason !== false);
     const advice = checks.some((check) => check.host && fails(check))
-      ? 'bring back what is down, or replace its host'
-      : "use three hosts, each with a server, a balancer and a gateway, and give the chat's name all their addresses";
+      ? 'restart the processes that are down, or replace their hosts'
+      : "use three hosts, each with a server, a balancer and a gateway, and point the chat's DNS name at all three";
     const text = `losing ${isLoopbackHost(host) ? 'this host' : host} would stop the chat: ${reasons.join('; ')}`;
     return reasons.length > 0 ? [warning(text, advice)] : [];
   });

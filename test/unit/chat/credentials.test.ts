@@ -92,7 +92,7 @@ describe('while the cluster still runs the protocol of 0.4.0,', () => {
     world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
     expect(verdicts(world.does(TOKEN, mute))).toEqual(['ok']);
     world.apply({ type: 'version', version: VERSION_0_5 });
-    expect(world.does(TOKEN, mute).outcomes[0]?.refusal?.message).toMatch(/can only chat/);
+    expect(world.does(TOKEN, mute).outcomes[0]?.refusal?.message).toMatch(/has no management rights/);
   });
 });
 

@@ -138,7 +138,7 @@ describe('an event consumer (a named log position that a program advances togeth
     expect(world.does(BOB, advance(2, 4, answer, react)).events).toMatchObject([{ room: key }, { room: key }]);
     expect(verdicts(world.does(id(0xc), answer, react))).toEqual(['no-such-nick', 'not-in-room']);
     expect(world.does(id(0xc), answer).outcomes).toMatchObject([
-      { refusal: { message: expect.stringContaining('you have no conversation') } },
+      { refusal: { message: expect.stringContaining('you have no direct message') } },
     ]);
   });
 

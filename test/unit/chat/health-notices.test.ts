@@ -63,7 +63,9 @@ test('a reply to a health notice is refused with the reason', () => {
   const world = chat();
   world.apply(NOTICE);
   const { outcomes } = world.does(ALICE, { type: 'say', room: '@_synod', text: 'thanks', kind: 'message' });
-  expect(outcomes[0]?.refusal?.message).toBe('_synod only sends health notices to admins, and cannot receive messages');
+  expect(outcomes[0]?.refusal?.message).toBe(
+    '_synod is the system account for health notices, and cannot receive messages',
+  );
 });
 
 test('a health notice that was resolved long ago is deleted, and an unresolved one is kept', () => {

@@ -134,7 +134,7 @@ test("linking a single sign-on identity to an existing account needs the member'
   chat.ok(BOB, { type: 'invite', code: consent });
   expect(chat.signIn('second', BOB, { consent })).toMatch(/another account/);
   chat.ok(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
-  expect(chat.signIn('robert', OTHER)).toMatch(/was recovered/);
+  expect(chat.signIn('robert', OTHER)).toMatch(/was unlinked/);
   chat.open(PHONE, '', { code: code('link') });
   expect([chat.signIn('robert', PHONE), chat.signIn('robert', OTHER)]).toEqual(['bob', 'bob']);
 });

@@ -148,7 +148,7 @@ describe('a nick', () => {
   test.each(['NickServ', 'chanserv', 'N1ckServ', 'Nick-Serv_', 'ＯｐｅｒＳｅｒｖ', 'MernoServ'])(
     'cannot resemble an IRC service, as %s does, although a room name can',
     (text) => {
-      expect(why(text)).toContain('to which IRC programs send passwords');
+      expect(why(text)).toContain('because IRC clients send passwords');
       expect([nick(text), room(text) !== undefined, nick('observ')]).toEqual([undefined, true, 'observ']);
     },
   );

@@ -115,7 +115,7 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   [
     'two markers for one room',
     ([, own]) => own.push('lobby', 2),
-    `the snapshot has a read marker of ${keyFor(ALICE)} in a room twice`,
+    `the snapshot has two read markers of ${keyFor(ALICE)} for the same room`,
   ],
   [
     'a marker past the last message',

@@ -93,7 +93,7 @@ test('if the new issuer has different user IDs, a known email address gets no se
   const chat = new Chat();
   chat.moveTo(NEW);
   chat.accept('');
-  expect(chat.signIn('maria', PHONE, '17')).toMatch(/belongs to maria.*link the account/);
+  expect(chat.signIn('maria', PHONE, '17')).toMatch(/belongs to the account maria.*link it/);
   expect(chat.signIn('dan', OTHER, '18')).toMatch(/removed/);
   expect(chat.signIn('eve', OTHER)).toBe('eve');
 });

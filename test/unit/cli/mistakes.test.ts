@@ -88,7 +88,7 @@ test.each([
     file('server-1/thesis'),
     () => verify({ config, repair: true }),
     65,
-    /move them away/,
+    /move the files away/,
   ],
 ])(
   'a command that encounters %s fails with a one-line error and the matching exit status',

@@ -256,7 +256,7 @@ describe("a member's e-mail address", () => {
   test('cannot be changed or removed with a chat-only token', () => {
     const story = Story.withMailMethod().addsToBob('add-token');
     for (const email of ['', 'thief@example.org'])
-      expect(story.refusalOf(BOBS_PHONE, { type: 'set-mailbox', email })).toMatch(/can only chat/);
+      expect(story.refusalOf(BOBS_PHONE, { type: 'set-mailbox', email })).toMatch(/has no management rights/);
   });
 
   test("that a thief has set causes a security notice that the thief cannot dismiss, and is removed when the thief's device is reported stolen", () => {
@@ -388,7 +388,7 @@ describe('a test notification', () => {
   });
 
   test('is refused if the member has no contact method, or has requested too many tests in an hour', () => {
-    expect(new Story().refusalOf(BOB, TEST)).toMatch(/nothing can notify you/);
+    expect(new Story().refusalOf(BOB, TEST)).toMatch(/you have no contact method/);
     const story = Story.withMailMethod(...Array.from({ length: TESTS_PER_HOUR }, () => TEST));
     expect(story.refusalOf(BOB, TEST)).toMatch(/test notifications in an hour/);
   });

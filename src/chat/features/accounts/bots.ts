@@ -209,7 +209,7 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
   return query(what, {
     summary: `your ${what}, the oldest first; admins get everybody's`,
     row: BOT_ROW,
-    advice: 'list those of one owner with synod people show',
+    advice: 'list the bots of one owner with synod people show',
     answer: (context) => {
       const { state, person, actor } = context;
       return (state.actsAsAdmin(actor) ? [...state.people.values()] : ownedBy(state, person))

@@ -189,7 +189,7 @@ const alertList = query('alerts', {
     'the open alerts of a room, or those with this key or of the card with this index; `stale` ones were not reported for a day',
   args: { room: nameOrId, index: optional(count), key: optional(text) },
   row: { key: text, sender: text, label: text, ...ALERT_ROW },
-  advice: 'ask for those of one card, whose index alert-cards gives',
+  advice: 'ask for the alerts of one card; the query "alert-cards" lists the cards',
   answer: (context, { room: name, index, key: wanted }) => {
     const { state, time = state.time } = context;
     const room = readableRoom(context, name);

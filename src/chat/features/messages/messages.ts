@@ -91,7 +91,7 @@ const sendTags = command('tags', { room: nameOrId, text }, (request, { room: whi
 const conversations = query('conversations', {
   summary: 'your direct conversations, the oldest first',
   row: { name: text, messages: count },
-  advice: 'the inbox has the unread ones',
+  advice: 'the inbox lists the unread conversations',
   answer: ({ state, person }) =>
     state
       .conversations(person)

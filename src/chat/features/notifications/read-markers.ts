@@ -36,7 +36,7 @@ export const ReadMarkers = table('markers', {
   check({ key, read: markers }, snapshot) {
     const byRoom = mapOfPairs(markers);
     if (byRoom.size < markers.length / 2)
-      throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
+      throw new SchemaError(`the snapshot has two read markers of ${key} for the same room`);
     for (const [room, index] of byRoom)
       if (index > snapshot.messagesOf(room))
         throw new SchemaError(`the snapshot has a read marker of ${key} beyond the last message of its room`);
@@ -57,7 +57,7 @@ export const ConversationMarkers = table('conversationMarkers', {
   deleteOn: { roomRemoved: ['key'] },
   check({ room, read, closed }, snapshot) {
     if ([...read, ...closed].some((one) => typeof one === 'number' && one > snapshot.messagesOf(room)))
-      throw new SchemaError('the snapshot has a marker beyond the last message of its conversation');
+      throw new SchemaError('the snapshot has a read marker beyond the last message of its conversation');
   },
 });
 

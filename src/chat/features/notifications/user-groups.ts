@@ -180,7 +180,7 @@ const list = query('groups', {
     fallback: optional(nested({ name: text, afterMinutes: count })),
     mayManage: flag,
   },
-  advice: 'give the name of one',
+  advice: 'give the name of a group',
   answer: ({ state, actor }, { group: which }) => {
     if (!maySeeGroups(state, actor)) return [];
     const one = typeof which === 'string' ? groupNamed(state, withoutAt(which)) : groupNumbered(state, which ?? 0);

@@ -22,12 +22,12 @@ export function addAlertSettings(
   const invalid = (what: string) => badInput(`the person ${shown(person.nick)}`, what);
   if (alertGroup) {
     const group = groupOf(alertGroup.name);
-    if (!isBot(person)) throw invalid('only a bot or a webhook has an alertGroup; remove it');
-    if (!group) throw invalid('its alertGroup has to be a group of the import');
+    if (!isBot(person)) throw invalid('only a bot or a webhook can have the field "alertGroup"; remove it');
+    if (!group) throw invalid('the field "alertGroup" must name a group in the import');
     state.table(AlertGroups).put({ author: person.number, group: group.number, severity: alertGroup.severity });
   }
   if (heartbeatSeconds) {
-    if (person.role !== 'webhook') throw invalid('only a webhook has heartbeatSeconds; remove them');
+    if (person.role !== 'webhook') throw invalid('only a webhook can have the field "heartbeatSeconds"; remove it');
     // Check only the chat's total limit on heartbeats, not the limit per budget owner. A valid chat can exceed the
     // latter, if a webhook that had its own budget has gone back to sharing its owner's.
     if (state.table(Heartbeats).size >= MAX_HEARTBEATS.ofAll)

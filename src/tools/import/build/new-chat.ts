@@ -456,7 +456,7 @@ export class NewChat {
       const group = this.groupOf(id) as UserGroup;
       const next = this.groupOf(record.fallback.name);
       if (!next || next === group)
-        throw badInput(`the group ${shown(name)}`, 'its fallback has to be another group of the import');
+        throw badInput(`the group ${shown(name)}`, 'its field "fallback" must name another group in the import');
       groups.put({ ...group, fallback: { group: next.number, afterMinutes: record.fallback.afterMinutes } });
     }
   }

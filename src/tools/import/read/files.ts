@@ -18,7 +18,7 @@ export function reading<Result>(file: string, read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    throw badInput(file, `cannot be read (${errorCode(error)}); check its name and mode`);
+    throw badInput(file, `cannot be read (${errorCode(error)}); check its name and permissions`);
   }
 }
 

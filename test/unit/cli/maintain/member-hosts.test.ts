@@ -30,7 +30,7 @@ test.each([
 });
 
 test('removing a host that runs no server is refused', () => {
-  expect(() => serverWordsOf('remove', ['d'], config, [1, 2, 3])).toThrow('d: has no server');
+  expect(() => serverWordsOf('remove', ['d'], config, [1, 2, 3])).toThrow('d: no server is on that host');
 });
 
 test('replacing a host replaces its balancer, and leaves balancer-only hosts alone', () => {

@@ -267,7 +267,7 @@ describe('in synod init for several hosts,', () => {
       ['server 2', 'balancer 2'],
       ['server 3', 'balancer 3'],
     ]);
-    expect(() => runsIn('.')).toThrow('no server or balancer in it has an address of this host');
+    expect(() => runsIn('.')).toThrow('lists no server or balancer with an address of this host');
   });
 
   describe('with --url', () => {
@@ -331,8 +331,8 @@ describe('in synod init for several hosts,', () => {
 
   test.each([
     ['a,b', /^--hosts a,b: found 2 hosts, allowed: 1, 3, 5, 7, one for each server$/],
-    ['a,b,A', /^--hosts A: name each host once/],
-    ['a,b,keys', /^--hosts keys: .* none that is called keys/],
+    ['a,b,A', /^--hosts A: host names must be unique/],
+    ['a,b,keys', /^--hosts keys: .* must not be keys/],
     ['a,b,..', /^--hosts \.\.: not a name or an IP address$/],
     ['a,b,', /^--hosts : not a name/],
     ['a,b,c:7400', /^--hosts c:7400: not a name/],
@@ -369,7 +369,10 @@ describe('in synod init for several hosts,', () => {
 
   test('--balancers is refused, because each host gets exactly one balancer', async () => {
     const { status, message } = await failure(init({ hosts: 'a,b,c', balancers: 4, basePort: 7400, out: next() }));
-    expect([status, message]).toEqual([2, '--balancers 4: with --hosts, each host has one; leave this option out']);
+    expect([status, message]).toEqual([
+      2,
+      '--balancers 4: with --hosts, each host gets one balancer; leave this option out',
+    ]);
   });
 
   test('an existing folder of a host is not overwritten', async () => {

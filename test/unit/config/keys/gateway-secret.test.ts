@@ -11,7 +11,7 @@ afterEach(() => rmSync(keys, { recursive: true }));
 
 test.each([
   ['irc.secret', 'gateway.secret', /irc\.secret: .*rename it to gateway\.secret$/],
-  ['gateway.secret', 'irc.secret', /irc\.secret: was renamed; use --secret .*gateway\.secret$/],
+  ['gateway.secret', 'irc.secret', /irc\.secret: this file has a new name; use --secret .*gateway\.secret$/],
 ])(
   'if the secret file %s exists, creating %s is refused with a hint that the file was renamed',
   (present, wanted, error) => {

@@ -172,7 +172,8 @@ describe('synod keygen', () => {
     expect(HOLDERS.filter((holder) => now.get(holder) !== before.get(holder))).toEqual(done);
     for (const holder of HOLDERS) expect(readKeyFile(keyFileOf(config, holder)).publicKey).toBe(now.get(holder));
     for (const one of made) {
-      if (one.status === 'rejected') expect(String(one.reason)).toMatch(/changing: somebody else is changing the keys/);
+      if (one.status === 'rejected')
+        expect(String(one.reason)).toMatch(/changing: another process is changing the keys/);
     }
     await makeKeyFor(config, CLIENT);
   });

@@ -154,7 +154,7 @@ test.each([
 test.each<[object, RegExp]>([
   [{}, /^ok: 2 of 2 linked people can be checked[^,]*$/],
   [{ checked: 1 }, /^warning: 1 of 2/],
-  [{ linked: 0, checked: 0 }, /^warning: nobody is linked/],
+  [{ linked: 0, checked: 0 }, /^warning: nobody uses single sign-on/],
   [{ undecided: ['https://old.example'] }, /^problem: .*old.example/],
   [{ lack: 'the claim groups', at: 2e8 }, /warning: the last refused .* lacked the claim groups/],
   [{ lack: 'the claim groups' }, /ok: the last refused/],

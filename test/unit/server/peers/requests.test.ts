@@ -147,7 +147,7 @@ test('a vote from a server that assumes a different cluster size is dropped and 
     return logged.length > 0;
   });
   expect(logged).toEqual([
-    expect.stringMatching(/dropped a message from server 2: its configuration has 5 servers, ours 3: give/),
+    expect.stringMatching(/dropped a message from server 2: its configuration has 5 servers, but ours has 3: make/),
   ]);
 });
 

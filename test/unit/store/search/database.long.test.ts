@@ -251,7 +251,7 @@ test.each(['3.9.0', '3.54.1'])(
     const spy = jest.spyOn(Database.prototype, 'get').mockReturnValueOnce({ version });
     const { failure } = find('all');
     spy.mockRestore();
-    expect(failure).toContain(`SQLite ${version} keeps erased words`);
+    expect(failure).toContain(`SQLite ${version} would keep the words of erased messages`);
     expect(existsSync(folder)).toBe(false);
   },
 );

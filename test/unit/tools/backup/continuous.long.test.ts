@@ -336,7 +336,7 @@ test('a restored chat keeps writing to the backup that it came from, but pauses 
   await backUp(folder);
   for (const _ of [1, 2]) await backUp(folder, { change: asRestored });
   expect((await backUp(folder)).point).toBeDefined();
-  await expect(backUp(folder, { change: asRestored })).rejects.toThrow('from which this one was restored still runs');
+  await expect(backUp(folder, { change: asRestored })).rejects.toThrow('the original cluster still writes');
   const later = (answer: PeerEnvelope) => ({ ...asRestored(answer), wallMs: answer.wallMs + 3_600_000 });
   expect((await backUp(folder, { change: later })).point).toBeDefined();
 });
@@ -351,7 +351,7 @@ test('if the original chat writes to a backup after it was restored, reading the
   const { point: stale, tail } = await backUp(folder);
   const [one, other] = [restored, stale as RestorePoint].map(({ timeMs }) => new Date(timeMs).toISOString());
   for (const atMs of [undefined, Date.now() + DAY_MS])
-    await expect(textsIn(folder, { atMs })).rejects.toThrow(`--at ${one} for the restored one, or --at ${other}`);
+    await expect(textsIn(folder, { atMs })).rejects.toThrow(`--at ${one} for the restored cluster, or --at ${other}`);
   expect(await textsIn(folder, { atMs: restored.timeMs })).toEqual(earlier);
   expect(await textsIn(folder, { atMs: stale?.timeMs })).toEqual(posted);
   expect(await textsIn(folder, { logIds: [tail.status.logId] })).toEqual(posted);
@@ -364,7 +364,9 @@ test('the error that asks to choose between the original and the restored chat s
   await addLike(folder, ({ index }) => ({ index: index.replace(/.$/, (last) => (last === '0' ? '1' : '0')) }));
   await post(1);
   await backUp(folder);
-  await expect(textsIn(folder)).rejects.toThrow(`--at ${new Date(restored.timeMs).toISOString()} for the restored one`);
+  await expect(textsIn(folder)).rejects.toThrow(
+    `--at ${new Date(restored.timeMs).toISOString()} for the restored cluster`,
+  );
 });
 
 test('a chat restored from a backup writes a higher generation number than an earlier restored chat, even if the original chat wrote last', async () => {

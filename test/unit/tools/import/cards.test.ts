@@ -99,7 +99,7 @@ test('after an export and import, a webhook pages the same group, and its heartb
 });
 
 test.each([
-  [{ role: 'bot', alertGroup: { name: 'nobody', severity: 'error' } }, /has to be a group of the import/],
+  [{ role: 'bot', alertGroup: { name: 'nobody', severity: 'error' } }, /must name a group in the import/],
   [{ role: 'member', alertGroup: { name: 'oncall', severity: 'error' } }, /only a bot or a webhook/],
   [{ role: 'bot', heartbeatSeconds: 300 }, /only a webhook/],
   [{ role: 'webhook', heartbeatSeconds: 1 }, /heartbeatSeconds/],

@@ -94,7 +94,7 @@ test.each<[string, ClusterReport]>([
   ['balancer 3 on node3 does not answer', withAll({ balancers: [1, 2] })],
   ['https://node3/ does not answer', WITHOUT_GATEWAY_3],
   ['server 1 on node1 has only 5 GB', withAll({ disk: { freeBytes: 5 * GIB, sizeBytes: 100 * GIB } })],
-  ['Renewal can fail while a dead host is still in DNS', withAll({}, () => ({ certificate: expiringIn(9) }))],
+  ['Renewal can fail while DNS still lists a host that is down', withAll({}, () => ({ certificate: expiringIn(9) }))],
   ['the last backup is 3 days old', withAll({ backup: { round: 1, ageMs: 3 * DAY_MS } })],
 ])('the problem "%s" causes one alert, and one "RESOLVED" message when it ends', (text, found) => {
   const watch = new Watch();
