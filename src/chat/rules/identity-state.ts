@@ -105,8 +105,8 @@ export function stopChecks(state: ChatState, { key: person }: Person): void {
 }
 
 /**
- * Restarts the periodic checks that ask the identity provider whether this person's account is still valid. They stop when a person is
- * removed from the chat, and must resume when the account is recovered. Does nothing if the provider has suspended the person.
+ * Called when an account is recovered. Restarts the periodic checks that ask the identity provider whether the person may still sign in,
+ * if those checks are off, as they are for a person who was imported as removed. Does nothing if the provider has suspended the person.
  */
 export function recoverIdentity(state: ChatState, person: PersonKey): void {
   const identities = state.table(Identities);

@@ -103,7 +103,7 @@ test('a single sign-on is matched by email address only to an account that nobod
   expect(verdicts(chat.does(ALICE, { type: 'set-email', who: 'bob', email }))).toEqual(['not-allowed']);
   expect(chat.signIn('maria', MARIA, { email })).toBe('ml');
   expect(chat.knock(OTHER, '', { code: code('link') })).toBe('bad-code');
-  expect(chat.signIn('eve', OTHER, { email })).toMatch(/belongs to ml/);
+  expect(chat.signIn('eve', OTHER, { email })).toMatch(/belongs to the account ml/);
   chat.ok(ALICE, { type: 'remove-person', who: 'ml', text: '' });
   expect(chat.signIn('eve', OTHER, { email })).toMatch(/removed ml/);
   chat.ok(ALICE, { type: 'erase-person', who: 'ml', confirmed: true });

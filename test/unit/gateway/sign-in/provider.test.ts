@@ -180,7 +180,7 @@ test.each<[typeof replies, RegExp]>([
   [{ token: BAD_CLIENT }, /^problem.*client secret$/],
   [{ authorization: [400, 'Invalid parameter: redirect_uri'] }, /^problem.*status 400$/],
   [{ authorization: [302, '', '/sign-in/callback?error=invalid_scope'] }, /^problem.*invalid_scope$/],
-  [{ '.well-known': [404, ''] }, /^problem: discovery.*404$/],
+  [{ '.well-known': [404, ''] }, /^problem: OpenID Connect discovery.*404$/],
   [{ '.well-known': [200, { issuer: 'https://id.example.org' }] }, /^problem.*its issuer is "https:..id.example.org"/],
 ])(
   "`synod doctor` reports a problem with single sign-on only if the identity provider's responses show a misconfiguration (responses: %j)",
