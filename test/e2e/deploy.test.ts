@@ -185,7 +185,7 @@ testWith(
       return deploy('*) exit 255;;', 'own').stderr;
     };
     expect(withCertificate('DNS:chat.example.org,DNS:a.example.org', 'key.pem')).toContain(
-      'not valid for b.example.org, c.example.org;',
+      'does not cover b.example.org, c.example.org;',
     );
     expect(withCertificate('DNS:*.example.org', 'other.pem')).toContain('key.pem: missing or wrong; put the key of');
     expect(withCertificate('DNS:*.example.org', 'key.pem')).toContain('cannot log in');

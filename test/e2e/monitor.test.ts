@@ -91,7 +91,7 @@ test('synod doctor probes all ports from all servers, and names a server that is
   expect(well.stdout).toMatch(/distance +round trips: (\d+ ms between server \d and server \d(, |\n)){3}/);
   await cluster.signal('server 3', 'SIGKILL');
   const { stdout, status } = await synod(['doctor', '--config', cluster.config]);
-  expect(stdout).toMatch(/server 1, server 2 and this host cannot reach server 3 .* refused\n +→ start it/);
+  expect(stdout).toMatch(/server 1, server 2 and this host cannot reach server 3 .* refused\n +→ start that process/);
   expect(stdout).toMatch(/^warning +redundancy +losing this host would stop the chat/m);
   expect(status).toBe(1);
 });
