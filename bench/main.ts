@@ -37,11 +37,11 @@ const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   balancers: { window: 1 },
   http: { clients: 64, peers: true },
 };
-/** Many short turns, so that machine noise affects both builds equally. */
+/** The defaults for `--against`: the two builds alternate in many short measurements, so that machine noise affects both equally. */
 const IN_TURNS: Partial<Flags> = { seconds: 1.5, runs: 20 };
-/** Overrides the flags: one client, with one post in flight. */
+/** The settings for measuring latency, which override the command line: one client, with one post in flight. */
 const ALONE = { clients: 1, window: 1 };
-/** Overrides the flags: each connection has one request in flight. */
+/** The settings for the HTTP workload, which override the command line: each connection has one request in flight. */
 const ONE_REQUEST = { window: 1, rooms: 1 };
 
 const command = new Command('bench')

@@ -35,7 +35,7 @@ export interface Measurement extends Omit<WorkloadSettings, 'warmUpSeconds' | 'p
 }
 
 const WARM_UP_SECONDS = 3;
-/** The JIT compiler needs about 12,000 posts, and this workload sends one at a time. */
+/** The latency workload needs a long warm-up: the JIT compiler settles only after about 12,000 posts, and they are sent one at a time. */
 const LATENCY_WARM_UP_SECONDS = 25;
 
 /** Runs one measurement, and removes its processes and folders afterwards. */
@@ -60,7 +60,7 @@ export async function measure(measurement: Measurement): Promise<Result> {
   };
 }
 
-/** Which commit was measured, and on what. */
+/** Describes the measured commit and the machine that ran the measurement. */
 export function measuredHere(): { readonly commit: string; readonly machine: string } {
   const machine = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, node ${process.version}`;
   return { commit: commit(), machine };

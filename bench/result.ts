@@ -8,9 +8,9 @@ export interface MeasuredLoad {
   readonly servers: number;
   readonly storage: string;
   readonly clients: number;
-  /** Only for workloads that divide rooms among their clients. */
+  /** The number of rooms. Set only for workloads that divide rooms among their clients. */
   readonly rooms?: number;
-  /** Only for workloads that keep a fixed number of posts in flight. */
+  /** How many posts each client keeps in flight. Set only for workloads that keep this number fixed. */
   readonly window?: number;
   readonly size: number;
 }
@@ -25,7 +25,7 @@ export interface Result extends MeasuredLoad {
   readonly serverCpuSecPer100k?: Figure;
   /** What a server writes to its disk for each byte that is posted. */
   readonly diskBytesPerByte?: Figure;
-  /** The number of elections in all runs. Without failures it should be 0. */
+  /** The number of leader elections during the whole measurement. Without failures it should be 0. */
   readonly elections?: Figure;
   /** At half of the maximum throughput: the rate, and the latency from post to delivery. */
   readonly halfLoadPostsPerSec?: Figure;
@@ -34,12 +34,15 @@ export interface Result extends MeasuredLoad {
   /** Acknowledged posts that were found in the log once, at their acknowledged positions. */
   readonly verified?: Figure;
   readonly longestGapMs?: Figure;
-  /** The longest time during a failover in which any single client got no acknowledgement. `longestGapMs` is the same for all together. */
+  /**
+   * The longest time during a failover for which any single client got no acknowledgement. In contrast, `longestGapMs` is the longest time
+   * for which no client at all got one.
+   */
   readonly clientGapMs?: Figure;
-  /** The gaps when the leader is frozen instead of killed, so that its connections stay open. */
+  /** The time without acknowledgements when the leader is frozen instead of killed, so that its connections stay open. */
   readonly stoppedGapMs?: Figure;
   readonly stoppedClientGapMs?: Figure;
-  /** The gap when a balancer exits on SIGTERM. */
+  /** The longest time for which a client got no acknowledgement after its balancer exited on SIGTERM. */
   readonly endedClientGapMs?: Figure;
   /** The results of other systems (`--peers`). */
   readonly peers?: readonly ComparedPeer[];

@@ -1,4 +1,4 @@
-/** Builds another commit of this repository, with its own packages. The build is kept for later runs. */
+/** Builds another commit of this repository, with that commit's own npm dependencies. The build is kept for later benchmark runs. */
 import { type SpawnSyncOptions, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -25,7 +25,7 @@ export function built(commit: string): string {
   return folder;
 }
 
-/** The full hash of a commit. @throws when there is none */
+/** Resolves a Git revision to the full hash of its commit. @throws if there is no such commit */
 export function commitOf(revision: string): string {
   return run('git', ['rev-parse', '--verify', '--end-of-options', `${revision}^{commit}`], { cwd: ROOT })
     .toString()

@@ -1,4 +1,7 @@
-/** `--against`: runs this build and another commit's in alternating turns, so that machine noise affects both. */
+/**
+ * `npm run bench -- --against COMMIT`: compares this build with the build of another commit. The two are measured alternately, in short
+ * periods called turns, so that noise on the machine affects both equally.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -15,14 +18,14 @@ import type { SideReady, SideSettings, Turn, TurnReport } from './side';
 /** The workloads whose clients post continuously. */
 const WORKLOADS = ['throughput', 'latency', 'delivery'];
 const SIDE = path.join('bench', 'against', 'side.ts');
-/** The first turn of each build, which is not measured. */
+/** The timing of each build's first turn, which only warms up the build. Its results are discarded. */
 const WARM_UP: Turn = { warmUpMs: 2000, ms: 1000 };
 /** The unmeasured start of each turn, in which the clients reach their full number of posts in flight. */
 const RAMP_MS = 250;
 
 export interface AgainstSettings extends SideSettings {
   readonly workload: string;
-  /** The number of turns of each build, and the measured length of each. */
+  /** How many turns (periods of posting) each build gets. `seconds` is the measured length of one turn. */
   readonly runs: number;
   readonly seconds: number;
 }
@@ -90,13 +93,13 @@ async function inTurns([here, there]: readonly [Side, Side], runs: number, turn:
   return pairs;
 }
 
-/** One of the two builds. A child process runs its clients and owns its cluster. */
+/** One of the two builds being compared. A child process runs the build's clients, and starts and stops its cluster. */
 class Side {
   /** The servers' process IDs. */
   private pids: readonly number[] = [];
-  /** Posts in all turns so far. */
+  /** The number of messages that this build's clients have posted in all turns so far. */
   private posted = 0;
-  /** Disk writes per server, in all turns so far. */
+  /** The bytes written to disk per server, in all turns so far. */
   private writtenBytes = 0;
   /** Rejects when the child process exits. The child prints the reason itself. */
   private readonly ended: Promise<never>;
@@ -121,7 +124,7 @@ class Side {
 
   async post(turn: Turn): Promise<TurnFigures> {
     const cpuMsBefore = this.each(cpuMsOf);
-    // The clusters' data folders are in the temporary folder.
+    // Measure the disk that holds the system's temporary folder, because the servers' data folders are there.
     const writtenBefore = writtenBytesOn(tmpdir());
     const { posted, ...figures } = await this.sendRequest<TurnReport>(turn);
     const cpuMs = this.each(cpuMsOf) - cpuMsBefore;

@@ -1,31 +1,34 @@
-/** Compares two builds by the ratios of their results in pairs of turns. */
+/** Compares two builds that were measured alternately. Each pair of consecutive measurements ("turns") gives one ratio per metric. */
 import { quantile } from '../../test/support/harness/figures';
 
-/** What one build did in one turn. */
+/** The results of one build in one turn, which is a short period of posting. */
 export interface TurnFigures {
   readonly postsPerSec: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly deliveriesPerSec: number;
-  /** The sum over all servers. */
+  /** The CPU seconds that all servers together use per 100,000 posts. */
   readonly serverCpuSecPer100k: number;
-  /** The average per server. */
+  /** The average resident memory of a server, in megabytes. */
   readonly serverMemoryMb: number;
-  /** Disk writes of a server per posted byte. Covers all turns so far, because servers write in bursts. */
+  /** The bytes that a server writes to disk for each byte posted. It is averaged over all turns so far, because servers write in bursts. */
   readonly diskBytesPerByte: number;
 }
 
-/** Two turns, one right after the other. */
+/** The results of two consecutive turns: one of this build (`here`), and one of the build that it is compared with (`there`). */
 export interface Pair {
   readonly here: TurnFigures;
   readonly there: TurnFigures;
 }
 
-/** The medians of one figure. Ratios are computed within each pair, because the machine's speed may change between pairs. */
+/**
+ * The comparison of one metric: each build's median, and the median ratio between the builds. Each ratio comes from two consecutive turns,
+ * because the machine's speed may drift over a longer time.
+ */
 export interface Compared {
   readonly here: number;
   readonly there: number;
-  /** `here` divided by `there`. */
+  /** The median of the ratios of this build's value to the other build's value. */
   readonly ratio: number;
   /** The interquartile range of the ratios. */
   readonly ratioFrom: number;
@@ -46,7 +49,7 @@ const DIGITS: Readonly<Record<keyof TurnFigures, number>> = {
 };
 const NAMES = Object.keys(DIGITS) as (keyof TurnFigures)[];
 
-/** Omits figures without a ratio, such as disk writes with storage in memory. */
+/** Compares the two builds on each metric. Omits metrics that have no ratio, such as disk writes when the storage is in memory. */
 export function comparePairs(pairs: readonly Pair[]): ComparedFigures {
   const compared = NAMES.map((name) => {
     const ratios = pairs.map(({ here, there }) => here[name] / there[name]);

@@ -1,6 +1,8 @@
 /**
- * A build under load: its own cluster, and clients of its own code in this process, which post only when they are told to.
- * Each build runs its own version of this file. So keep its path, and only add to the messages that it takes and sends.
+ * The child process for one of the two builds that `--against` compares. It starts a cluster of that build and clients that use that
+ * build's code. The clients post only when the parent process asks for it.
+ * The parent runs each commit's own version of this file. To stay compatible with older commits, do not move the file, and change the
+ * messages between parent and child only by adding to them.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile } from '../../test/support/harness/figures';
@@ -49,8 +51,8 @@ async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
   await cluster.serve();
-  // Posts are faster through the leader, and any server may be the leader. So a single-client load uses one client on each server, and
-  // these clients take turns.
+  // Posts are faster through the leader, so the result of a single client would depend on which server it happens to get. A single-client
+  // load therefore uses one client on each server, and these clients post one after the other.
   const loads: Load[] = [];
   while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {
     loads.push(await Load.online(cluster.client, { ...settings, name: `bench${loads.length}` }));

@@ -1,4 +1,4 @@
-/** The systems that the crowd workload runs against: a build of Synod with a gateway, and Ergo. */
+/** The chat systems that the crowd workload (many simulated users) runs against: Synod with a gateway, and the IRC server Ergo. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ export interface Chat {
 }
 
 const run = promisify(execFile);
-/** Each account is created over a connection of its own, which works with every build. */
+/** How many accounts are created concurrently. Each is created over its own connection, because every build supports that method. */
 const REGISTERED_AT_ONCE = 100;
 
 type ClientModules = typeof import('../../src/client/session/chat-session') &
@@ -39,7 +39,7 @@ type ClientModules = typeof import('../../src/client/session/chat-session') &
   typeof import('../../src/gateway/sessions/accounts') &
   typeof import('../../src/gateway/sessions/cluster-connection');
 
-/** The client code of the build with this `bin`, which may speak another protocol version than this one. */
+/** Loads the client modules of the build whose executable is `bin`, because that build may speak another protocol version. */
 function clientModulesOf(bin: string): ClientModules {
   const load = (module: string) => require(path.join(bin, '../../dist', module));
   // Releases up to 0.4.0 have no folder gateway/sessions.
@@ -94,7 +94,7 @@ export class Synod extends RealCluster implements Chat {
     const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
     const endpoints = balancers.map(({ clients }) => clients);
     const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-    // In 0.3.0, the file has another name.
+    // Find the gateway's secret file by its extension, because release 0.3.0 gives the file a different name.
     const secretFile = readdirSync(config.keys).find((name) => name.endsWith('.secret')) as string;
     const secret = readGatewaySecret(path.join(config.keys, secretFile));
     const register = async (nick: string) => {
@@ -128,7 +128,7 @@ export class Synod extends RealCluster implements Chat {
     return this.port + host;
   }
 
-  /** Only the first gateway serves IRC. Resolves when it listens. */
+  /** Starts the gateway of a host, and waits until it listens. Only the first host's gateway serves IRC. */
   private async startGateway(host: number): Promise<void> {
     const ports = ['--port', String(host === 1 ? this.port : 0), '--web-port', String(this.port + host)];
     this.start(`gateway ${host}`, ['gateway', ...ports]);

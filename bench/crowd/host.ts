@@ -1,4 +1,4 @@
-/** A chat as a small team runs it: `synod init --url` and `synod run`, with one server. */
+/** Starts Synod for the crowd benchmark as a small team would run it: one server, with `synod init --url` and `synod run`. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

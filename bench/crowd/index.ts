@@ -21,7 +21,7 @@ const WARM_UP = 6;
 const STARTS = 9;
 
 export interface CrowdSettings extends Shape {
-  /** `team`: one server under `synod run`, instead of three servers. `host`: three hosts, of which one is killed. */
+  /** The workload's name. `crowd` uses three servers. `team` uses one server under `synod run`. `host` uses three hosts, and kills one. */
   readonly workload: string;
   readonly seconds: number;
   readonly way: Way;
@@ -29,7 +29,7 @@ export interface CrowdSettings extends Shape {
   readonly peers?: boolean;
 }
 
-/** Results by name. A phase that fails puts the reason in `failed`, and ends the run. */
+/** The measured values, by name. If a phase of the benchmark fails, its error is stored under `failed`, and later phases are skipped. */
 type Figures = Record<string, number | string>;
 
 export interface CrowdResult {
@@ -105,7 +105,7 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
       await people.come(settings.clients).finally(() => Object.assign(figures, bystanders()));
     });
     if (chat instanceof Synod) figures['servers taken for dead'] = chat.silentServers;
-    // Browsers reconnect by themselves, and resend what is unconfirmed. IRC clients cannot.
+    // Kill the gateway only if the users are browsers, which reconnect and resend unconfirmed posts by themselves. The IRC clients do not.
     const victims = ['leader', 'balancer', ...(settings.way === 'web' ? (['gateway'] as const) : [])] as const;
     for (const whom of chat instanceof Synod ? victims : []) {
       const talking = people.talk(4);
@@ -191,7 +191,7 @@ async function chatter(chat: Chat, { size }: CrowdSettings): Promise<() => Figur
   };
 }
 
-/** Measures an empty cluster with the processes of `npm start`, except foreman. */
+/** Measures a cluster without users. It runs the same processes as `npm start`, apart from the process manager foreman. */
 async function ofEmptyCluster(bin: string): Promise<Figures> {
   progress('an empty cluster');
   const synod = await Synod.start(bin, { isSupervised: true });

@@ -1,4 +1,4 @@
-/** A minimal IRC client for one user of the crowd. Thousands of them share a core with the chat. */
+/** An IRC client for one simulated user. It is minimal, because thousands of these clients share a CPU core with the measured servers. */
 import { connect, type Socket } from 'node:net';
 import type { Seat, Visitor } from './people';
 

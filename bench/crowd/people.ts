@@ -37,7 +37,7 @@ export interface Seat {
 
 interface Person extends Visitor {
   readonly rooms: string[];
-  /** The number of the last post that this user received from each author. */
+  /** For each author, the number of the last post that this user has received from that author. */
   readonly last: Map<Person, number>;
   seat?: Seat;
 }
@@ -103,9 +103,9 @@ export class People {
   }
 
   /**
-   * Posts a probe message in each room, and waits until all messages have been delivered, including any that are posted meanwhile.
-   * @param moves tells whether a user has lost their gateway. Such users post no probes
-   * @returns the longest delivery time of a probe in milliseconds, separately for users who lost their gateway and for the others
+   * Posts a test message in each room, and waits until all messages have been delivered, including any that are posted meanwhile.
+   * @param moves a function that tells whether a user's gateway was killed. Such users are not chosen to post the test messages
+   * @returns the longest delivery time of a test message in milliseconds, separately for users who lost their gateway and for the others
    */
   async allHear(moves = (_: Visitor) => false): Promise<Record<'moved' | 'stayed', number>> {
     const slowest = { moved: 0, stayed: 0 };
@@ -121,12 +121,15 @@ export class People {
     return slowest;
   }
 
-  /** @throws Error if messages stay missing */
+  /** Waits until every posted message has reached all its recipients. @throws Error if some are still missing after a timeout */
   async settle(): Promise<void> {
     if (!(await until(() => this.faults.missing === 0))) throw new Error(`${this.faults.missing} messages are missing`);
   }
 
-  /** Posts at random times, whether the chat keeps up or not. @returns a live list of delivery times, in ms */
+  /**
+   * Lets the users post at random times, without waiting for the servers to keep up.
+   * @returns the delivery times in milliseconds, in a list that keeps growing as further messages arrive
+   */
   async talk(seconds: number): Promise<readonly number[]> {
     const { random, shape, all } = this;
     const pauseMs = () => (-Math.log(1 - random.next()) * 1000 * shape.every) / all.length;

@@ -1,4 +1,4 @@
-/** One web user of the crowd: the real client, over a WebSocket to the gateway (src/web/core/socket.ts). */
+/** One simulated web user: Synod's real client code, connected to the gateway over a WebSocket (src/web/core/socket.ts). */
 import { WebSocket } from 'ws';
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:distance`: measures latency over long network distances. This build and another take turns in the network of
- * `bench:hosts`, and the medians are printed. Each turn uses a new installation, because the leader and each gateway's server are chosen at
- * startup.
+ * `npm run bench:distance`: measures latency over long network distances. This build and another are measured alternately in the simulated
+ * network of `bench:hosts`, and the medians are printed. Each measurement installs a new cluster, because latency depends on which server
+ * leads and which server each gateway uses, and both are decided at startup.
  */
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';

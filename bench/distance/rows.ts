@@ -15,7 +15,7 @@ export const ROWS = {
 export type Row = keyof typeof ROWS;
 export type Figures = Partial<Record<Row, number>>;
 
-/** A run leaves its figures in this file of its folder. */
+/** The name of the file in which one measurement saves its results, inside the measurement's temporary folder. */
 export const FIGURES_FILE = 'figures.json';
 
 export interface Settings {

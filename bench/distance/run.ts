@@ -1,4 +1,7 @@
-/** One turn of one build, as the first process of its namespaces. Arguments: a folder, and `Settings`. */
+/**
+ * Measures one build once for `bench:distance`. This script runs as the first process of new Linux namespaces. Its arguments are a working
+ * folder, and `Settings` as JSON.
+ */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -19,8 +22,8 @@ const SETTLE_MS = 4000;
 const IDLE_MS = 60_000;
 const GONE_MS = 3000;
 /**
- * The pause after a host comes back. Its gateway keeps using another host's server for a few seconds, and must have switched back before
- * that other host is cut off.
+ * The pause between reconnecting one host and cutting off the next. The reconnected host's gateway keeps using another host's server for a
+ * few seconds. It must be back on its own server before that other host is cut off.
  */
 const RETURN_MS = 8000;
 const MONTH_MS = 30 * 24 * 3600_000;
@@ -68,7 +71,10 @@ async function postByCommand({ home, identity }: Terminal): Promise<void> {
   if (status !== 0) throw new Error(`synod post exited with ${status}`);
 }
 
-/** Cuts off each follower in turn. @returns the longest wait of a webhook at another host, without the user's network latency */
+/**
+ * Cuts each follower's host off the network in turn, while posting webhook messages to the other two hosts.
+ * @returns the longest time that such a post took, without the user's network latency
+ */
 async function waitWithoutFollower(admin: Terminal): Promise<number> {
   const url = await admin.addWebhook('probe');
   const ca = readFileSync(ROOT_CERTIFICATE);

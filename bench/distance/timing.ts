@@ -6,7 +6,7 @@ export async function timed(act: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs;
 }
 
-/** Starts a probe at each interval until the work is done. @returns the longest time that one of them reported */
+/** Calls `probe` at a fixed interval until `work` is done. Each call returns a duration. @returns the longest of these durations */
 export async function slowestDuring(
   work: Promise<unknown>,
   everyMs: number,

@@ -1,4 +1,4 @@
-/** The web app in Chromium: the time from a person's action to its result on the screen, by the page's own clock. */
+/** Measures the web app in Chromium: the time from a user's action until its result is on screen, on the browser's own clock. */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -48,7 +48,7 @@ const WATCH = `
 
 export async function measureWebApp(bystander: Terminal, wants: (...rows: Row[]) => boolean): Promise<Figures> {
   let lastId = 0;
-  /** Posts as another user, the bystander. @returns how long the confirmation took */
+  /** Posts a message as a second user, who is not using the measured browser. @returns how long the confirmation took */
   const say = async (text: string) => {
     const id = ++lastId;
     const sentMs = Date.now();

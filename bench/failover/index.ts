@@ -46,7 +46,8 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
       take: (id) => cluster.signal(cluster.nameOf('balancer', id), signal),
       giveBack: (id) =>
         signal === 'SIGSTOP' ? cluster.signal(cluster.nameOf('balancer', id), 'SIGCONT') : cluster.startBalancer(id),
-      // Freeze a balancer only once, because clients use a longer timeout for a while after one was silent.
+      // Measure a frozen balancer only once. After a balancer has been silent, clients use a longer timeout for a while, which would
+      // distort a second measurement.
       ...(signal === 'SIGSTOP' && { times: 1 }),
     });
     return figure(ofClients);
@@ -64,7 +65,7 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
 /** How a process is stopped and brought back. */
 interface Loss {
   readonly name: string;
-  /** Chooses the victim, by default the leader. `times` defaults to the number of kills in the settings. */
+  /** Chooses the ID of the process to stop, by default the leader. `times` is how often to stop one, by default the `kills` setting. */
   readonly whom?: (report: ClusterReport) => number;
   readonly times?: number;
   readonly take: (id: number) => void;
@@ -89,7 +90,7 @@ async function gapsWithout(cluster: BenchCluster, load: Load, settings: Workload
     const takenAt = performance.now();
     loss.take(id);
     await acknowledgedBy(load, takenAt);
-    // Count from the time of the fault, because the gap may begin before any further acknowledgement.
+    // Put the time of the fault before each client's acknowledgement times, so that the wait for the first acknowledgement counts as a gap.
     const times = load.posters.map((poster) => [takenAt, ...poster.ackTimesMs]);
     ofAll.push(longestGap(times.flat().sort((a, b) => a - b)));
     ofClients.push(Math.max(...times.map(longestGap)));

@@ -19,9 +19,9 @@ import { FLOODS, type FloodKind } from './floods';
 
 /** Messages posted beforehand, so that there are history pages to read. */
 const SAID = { messages: 150, bytes: 3500 };
-/** Queries in flight during a flood of reads. */
+/** How many queries the flooder keeps in flight when it floods the cluster with reads. */
 const PIPELINED = 32;
-/** The number of unacknowledged posts, and of posts per frame. */
+/** `AHEAD` is the most unacknowledged posts that the flooder sends. `GROUP` is the number of posts in each frame. */
 const AHEAD = 1500;
 const GROUP = 8;
 /** The pause after the socket's send queue was full. */
@@ -37,7 +37,8 @@ const codec = createClientCodec(config.cluster);
 const security = clientSecurity(config);
 const { transport: limits, client: clientLimits } = config.limits;
 const sockets = createZeroMqTransport({
-  // A flooder that does not read must not let ZeroMQ buffer its messages either, or the balancer would never see backpressure.
+  // Keep ZeroMQ's buffers small. Otherwise they would absorb the messages that the flooder refuses to read, and the balancer would never
+  // see backpressure.
   limits: {
     ...limits,
     receiveHighWaterMark: kind === 'unread' ? 1 : limits.receiveHighWaterMark,
@@ -74,7 +75,7 @@ const client = new Client({
   endpoints: config.balancers.map(({ clients }) => clients),
   cluster: config.cluster,
   nick: `flooder-${process.pid}`,
-  // A new key, so that the usual rate limits apply.
+  // Use a new key, because the benchmark's own test accounts are exempt from the rate limits.
   signer: newSigner(),
   device: 'test',
   history: 0,
@@ -143,7 +144,10 @@ function sendQuery(): void {
   send(encodeClient({ type: 'data', assignment }), codec.encodeRequest({ type: 'read', after: 0 }));
 }
 
-/** Sends valid posts in order without waiting, and restarts from the last acknowledged one when too far ahead. */
+/**
+ * Returns a function that sends the next valid posts, without waiting for acknowledgements. Once `AHEAD` posts are unacknowledged, it
+ * starts again after the last acknowledged post.
+ */
 function posts(): () => void {
   let seq = acked + 1;
   return () => {

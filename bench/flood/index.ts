@@ -114,7 +114,7 @@ class Healthy {
     this.latencies = [];
   }
 
-  /** Unacknowledged posts count with the time that they have waited so far. */
+  /** The latency of each post. For a post that is still unacknowledged, this is the time that it has waited so far. */
   latenciesMs(): readonly number[] {
     const now = performance.now();
     return [...this.latencies, ...[...this.waiting.values()].map((atMs) => now - atMs)];
@@ -133,7 +133,7 @@ class Healthy {
   }
 }
 
-/** Runs at idle priority: a real attacker has their own machine, and takes no CPU time from the cluster. */
+/** The flooding client's process. It runs at idle priority, because a real attacker's machine would take no CPU time from the cluster. */
 class Flooder {
   sent = 0;
 

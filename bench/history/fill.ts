@@ -6,7 +6,7 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { KINDS } from '../../src/store/journal/files';
 import { openStorage } from '../../src/store/journal/server-storage';
 
-/** `folder` has the files, with one snapshot. It must be on the same disk as the data folders. */
+/** Links the generated files in `folder`, which include one snapshot, into each server's data folder. All must be on the same disk. */
 export async function fill(config: ClusterConfig, { folder }: { readonly folder: string }): Promise<void> {
   const [snapshot = ''] = readdirSync(`${folder}/snapshots`);
   const round = Number.parseInt(snapshot, 10);

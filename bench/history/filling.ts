@@ -1,4 +1,7 @@
-/** Writes segments and a snapshot with a build's real state machine and history, without Paxos and sockets. People are numbered from 0. */
+/**
+ * Generates a server's data quickly: it applies commands directly to a build's real state machine, without Paxos or sockets, and writes
+ * history segments and a snapshot. The generated users are numbered from 0.
+ */
 import type { Command, Entry } from '../../src/chat/api/commands';
 import type { ChatMachine } from '../../src/chat/machine';
 import type { ClusterConfig } from '../../src/config/schema';
@@ -63,7 +66,7 @@ export class Filling {
     this.apply(this.group(person, ...commands));
   }
 
-  /** Older builds have a separate command for direct messages. */
+  /** Returns the command that sends a direct message in this build. Older builds have a separate command type for direct messages. */
   directMessage(nick: string, text: string): Command {
     const isOlder = this.build.GroupCommand.members.some(({ type }) => String(type) === 'direct');
     return { type: isOlder ? 'direct' : 'say', room: `@${nick}`, nick, text, kind: 'message' } as Command;
@@ -81,7 +84,10 @@ export class Filling {
     };
   }
 
-  /** Applies a round, and further rounds for the commands that exceeded its work budget. @throws if a command is refused */
+  /**
+   * Applies the entries as one round. Commands that do not fit into the round's work budget are applied in further rounds.
+   * @throws if a command is refused
+   */
   apply(...entries: readonly Entry[]): void {
     const time = this.startMs + this.round;
     const { runs, outcomes, deferred } = this.chat.apply(this.round, { time, monotonicTime: time, entries });
@@ -112,7 +118,7 @@ export class Filling {
     const walk = this.chat.beginSnapshot();
     const partBytes = this.config.limits.server.snapshotPartBytes;
     const write = (copy: number) => finish(writeParts(walk.image, { partBytes, copy, earlier: [] }), this.storage);
-    // Write both copies of the snapshot's parts, as a server has after running for a while.
+    // A server that has run for a while keeps two copies of each snapshot part, so write both copies here too.
     await write(1);
     await this.storage.keep('snapshots', round, snapshotChunks(head, walk, await write(0)));
     await this.storage.close();

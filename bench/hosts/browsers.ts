@@ -9,9 +9,9 @@ import { shell } from './network';
 export const FIREFOX = ['firefox-esr', 'firefox'].map(findProgram).find(Boolean);
 
 export interface Tab {
-  /** Does not wait for the page to load. */
+  /** Navigates the tab to a URL, without waiting for the page to load. */
   open(url: string): Promise<unknown>;
-  /** @returns the value of the last expression, which must be a string, a number, a boolean or undefined */
+  /** Runs a script in the tab. @returns the value of its last expression, which must be a string, a number, a boolean or undefined */
   evaluate(script: string): Promise<unknown>;
 }
 
@@ -40,7 +40,7 @@ export const launchChromium: Launch = async (_, home) => {
   return { open: (url) => page.goto(url, { waitUntil: 'commit' }), evaluate: (script) => page.evaluate(script) };
 };
 
-/** Playwright needs its own build of Firefox, so this speaks WebDriver BiDi. */
+/** Starts Firefox and controls it with WebDriver BiDi. Playwright is not used, because it works only with its own build of Firefox. */
 export const launchFirefox: Launch = async (name, home) => {
   await trustCa(`${home}/profile`);
   // Turn off the DNS cache, so that the tab's origin resolves to the host that is about to fail.

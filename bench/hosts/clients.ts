@@ -1,4 +1,6 @@
-/** The kinds of clients. Messages are numbered from 0, and their text starts with that number, as in `m17`. */
+/**
+ * The kinds of clients whose outages `bench:hosts` measures. Their messages are numbered from 0, and begin with the number, as in `m17`.
+ */
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
@@ -9,26 +11,35 @@ import { type Launch, launchChromium, launchFirefox, type Tab } from './browsers
 import { ROOT_CERTIFICATE, SYNOD, start, synod, until } from './install';
 import type { Site } from './network';
 
-/** How often a client sends, and so the resolution of all figures. */
+/** The interval between a client's messages. Outages cannot be measured more precisely than this. */
 export const TICK_MS = 250;
-/** The room of the bystander (a client that no fault hits) and of all read-only clients. Every other client has its own room. */
+/**
+ * The room in which the bystander posts and all read-only clients read. The bystander is a client that is kept away from the failing host.
+ * Every other client posts in a room of its own.
+ */
 export const LOBBY = 'lobby';
 
 export interface Client {
   readonly name: string;
   /**
-   * For each message number, the time (`Date.now`) at which the client's post was confirmed, or at which it showed the bystander's post.
+   * When the client finished with each message (`Date.now`), by message number. A posting client finishes when its post is confirmed. A
+   * read-only client finishes when it shows the post that the bystander sent under that number.
    */
   readonly doneMs: Map<number, number>;
-  /** Absent if the client only reads. */
+  /** Posts a message. Absent if the client only reads. */
   readonly send?: (number: number, text: string) => void;
-  /** The home folder that the client's command line names. Absent if the client makes a new connection for each message. */
+  /**
+   * The client's home folder. It appears in the client's command line, and so identifies the client's TCP connections. Absent if the client
+   * makes a new connection for each message.
+   */
   readonly home?: string;
   /** Set for a browser. A tab with the role `opens` is closed before each fault, and opened when the fault begins. */
   readonly tab?: { readonly page: Tab; readonly role: Role; readonly screen: Screen };
 }
 
-/** The names of the pictures that a tab has loaded, and the numbers of the messages that it has left out or shown twice. */
+/**
+ * What a browser tab has displayed: the names of the pictures that loaded, and the numbers of messages that were skipped or shown twice.
+ */
 type Screen = Readonly<Record<'pictures' | 'lost' | 'doubled', Set<string | number>>>;
 
 type Role = 'writes' | 'reads' | 'opens';
@@ -48,7 +59,7 @@ export const CLIENTS: Readonly<Record<string, Create>> = {
 
 export type Terminal = Awaited<ReturnType<typeof openTerminal>>;
 
-/** Opens the bystander: the admin's terminal at the "home" site, which is kept away from the failing host. */
+/** Opens the "bystander": the admin's terminal client, which no fault hits because its site ("home") never uses the failing host. */
 export async function openBystander(): Promise<Terminal> {
   const [link = ''] = /https:\S+/.exec(await synod('people', 'recover', 'ann', '--server-key')) ?? [];
   return openTerminal('bystander', 'home', link, LOBBY);
@@ -104,7 +115,10 @@ async function addWebhook(name: string, admin: Terminal): Promise<Client> {
   return { name, doneMs, send };
 }
 
-/** A script that scrolls to the end, and returns what has appeared since its last run, as JSON rows of kind, value and time. */
+/**
+ * A browser script that scrolls the room to its end, and returns what has appeared since the last call, as JSON rows of kind, value and
+ * time.
+ */
 const TAKE_NEWS = `if (!window.news) {
     window.news = [];
     const note = (kind, value) => news.push([kind, value, Date.now()]);
@@ -155,7 +169,7 @@ async function collectNews(page: Tab, doneMs: Map<number, number>, screen: Scree
   for (; ; await sleep(TICK_MS)) {
     const news = await page.evaluate(TAKE_NEWS).catch(() => '[]'); // Evaluating fails while the tab navigates.
     for (const [kind, value, timeMs] of JSON.parse(String(news))) {
-      // A tab renders only the end of a room, so the latest message stands for all before it.
+      // A tab renders only the newest messages of a room. So once it shows a message, count all earlier messages as shown too.
       if (kind === 'latest') while (doneMs.size <= value) doneMs.set(doneMs.size, timeMs);
       else screen[kind as keyof Screen].add(value);
     }

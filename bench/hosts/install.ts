@@ -1,4 +1,7 @@
-/** Sets up a name server, a CA and three hosts with the files that `synod init` wrote. The working directory is the run's folder. */
+/**
+ * Sets up a name server, a certificate authority (CA) and three Synod hosts, which use the files that `synod init` writes. All paths are
+ * relative to the working directory, which is the measurement's temporary folder.
+ */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createWriteStream, readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -10,9 +13,11 @@ import { addressOf, HOSTS, peersOf, shell } from './network';
 const CHAT = 'chat.example.org';
 export const CHAT_URL = `https://${CHAT}`;
 export const SYNOD = 'package/node_modules/.bin/synod';
-/** The root of the hosts' certificates. */
+/** The file with the root certificate of the test CA, which issues the hosts' certificates. */
 export const ROOT_CERTIFICATE = 'root.pem';
-/** Caddy tries the first CA, and after a failure the second. Here both names resolve to the test CA, pebble. */
+/**
+ * The host names of Let's Encrypt's production and staging CAs, which Caddy tries in this order. Here both resolve to Pebble, a test CA.
+ */
 const CA_NAMES = ['acme-v02.api.letsencrypt.org', 'acme-staging-v02.api.letsencrypt.org'];
 const PEBBLE = {
   listenAddress: ':14000',
@@ -25,7 +30,9 @@ const PEBBLE = {
 
 export const nameOf = (host: string) => `${host}.example.org`;
 
-/** Starts a program in a namespace, in a session and a home folder of its own. Its output is also in `logs/NAME.log`. */
+/**
+ * Starts a program in the network namespace `place`, with its own process session and home folder. Its output is copied to `logs/NAME.log`.
+ */
 export function start(name: string, place: string, command: readonly string[], env = {}) {
   const child: ChildProcessWithoutNullStreams = spawn('ip', ['netns', 'exec', place, ...command], {
     detached: true,
@@ -71,7 +78,10 @@ async function setAddresses(host: string, places: readonly string[]): Promise<vo
   for (const action of ['clear-a', 'add-a']) await fetch(`http://127.0.0.1:8055/${action}`, { method: 'POST', body });
 }
 
-/** Installs and starts everything. @returns the milliseconds from Caddy's start until every host had both of its certificates */
+/**
+ * Installs and starts the name server, the CA and the hosts.
+ * @returns the milliseconds from Caddy's start until every host has a certificate for its own name and one for the chat's name
+ */
 export async function install(): Promise<number> {
   await startNameServer();
   await startCa();
@@ -110,7 +120,7 @@ async function startCa(): Promise<void> {
   // By default pebble sleeps up to 15 s before it validates, rejects some nonces, and skips some validations.
   const env = { PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: '0', PEBBLE_AUTHZREUSE: '0' };
   start('pebble', 'office', ['pebble', '-config', 'pebble.json'], env);
-  // Pebble's directory has another path than that of Let's Encrypt.
+  // Caddy asks for the ACME directory at the URL that Let's Encrypt uses. Redirect it to Pebble's port and path, which differ.
   createServer({ key: readFileSync(privateKey), cert: readFileSync(certificate) }, ({ headers }, response) => {
     response.writeHead(307, { location: `https://${headers.host}${listenAddress}/dir` }).end();
   }).listen(443);

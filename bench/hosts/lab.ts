@@ -1,4 +1,7 @@
-/** Checks this machine, and runs a measurement in namespaces of its own, where it can build the network of `network.ts`. */
+/**
+ * Checks that this machine has the required tools, and runs a measurement in new Linux namespaces, where it can build the simulated network
+ * of `network.ts`.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync } from 'node:fs';
@@ -8,7 +11,7 @@ import { CHROMIUM, findProgram } from '../../test/support/harness/browser';
 import { temporaryFolder } from '../lib/folders';
 import { FIREFOX } from './browsers';
 
-/** Each program, and the Debian package that has it. */
+/** The programs that the measurement needs, each with the Debian package that provides it. */
 const PROGRAMS = {
   unshare: 'util-linux',
   ip: 'iproute2',
@@ -20,7 +23,7 @@ const PROGRAMS = {
   pebble: 'pebble',
 };
 
-/** @returns the folder for one run @throws Error that names what this machine lacks */
+/** Checks this machine, and creates a temporary folder for one measurement. @returns the folder @throws Error that names what is missing */
 export function prepareLab(needs: Readonly<Record<'chromium' | 'firefox' | 'delays', boolean>>): string {
   if (process.getuid?.() !== 0) throw new Error('network namespaces need root; run it with sudo');
   const missing = [
@@ -45,7 +48,7 @@ export async function runInLab(script: string, folder: string, settings: object,
     child.kill('SIGKILL');
     if (logs) cpSync(path.join(folder, 'logs'), logs, { recursive: true });
   };
-  // Prepended, so that the logs are copied before the folder is removed.
+  // Put this exit listener first, so that it copies the logs before another listener removes the folder.
   process.prependOnceListener('exit', end);
   const [status] = await once(child, 'exit');
   process.off('exit', end);

@@ -1,7 +1,7 @@
 /**
  * The test network: three hosts and three client sites, each a network namespace behind one router, with no route to anywhere else. Faults
- * are injected in the router, so that no sender is told of them. This process runs at the "office" site. Use this only in a process that
- * was started with `OWN_NAMESPACES`.
+ * are injected in the router, so that a sender gets no local error, as in a real outage. This process runs at the "office" site. Use this
+ * module only in a process that was started with `OWN_NAMESPACES`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { run } from '../../test/faults/chaos/tools';
 
 export const HOSTS = ['node1', 'node2', 'node3'];
-/** The client sites. From the hotel, only port 443 is reachable. Clients at home are kept away from the host that will fail. */
+/** The networks in which clients run. From `hotel`, only port 443 is reachable. Clients at `home` never use the host that will fail. */
 const SITES = ['office', 'hotel', 'home'] as const;
 export type Site = (typeof SITES)[number];
 const PLACES = [...HOSTS, ...SITES];
@@ -31,7 +31,7 @@ export const FAULTS: Readonly<Record<string, (host: string) => string[]>> = {
   mtu: (host) => wholeLink(host, 'meta length > 1400 drop'),
 };
 
-/** Firewall rules that reset connections, so that clients at home leave this host and all other clients move to it. */
+/** Returns firewall rules that reset connections, so that clients at the "home" site leave `host` and all other clients move to it. */
 export function steerTo(host: string): string[] {
   return [`iifname home oifname ${host}`, `iifname { office, hotel } oifname { ${peersOf(host)} }`].map(
     (packets) => `${packets} meta l4proto tcp reject with tcp reset`,
@@ -47,7 +47,7 @@ export async function filter(rules: readonly string[]): Promise<void> {
 
 export async function createNetwork(): Promise<void> {
   writeFileSync('resolv.conf', `nameserver ${addressOf('office')}\n`);
-  // The routes name the usual congestion control, so that figures do not depend on this machine's default.
+  // Each default route sets the TCP congestion control to CUBIC, so that the results do not depend on this machine's setting.
   const connect = (place: string) => `
     ip -n router link add name ${place} up type veth peer name eth0 netns ${place}
     ip -n router address add ${subnetOf(place)}.1/24 dev ${place}
@@ -55,7 +55,7 @@ export async function createNetwork(): Promise<void> {
     ip -n ${place} link set lo up
     ip -n ${place} link set eth0 up
     ip -n ${place} route add default via ${subnetOf(place)}.1 congctl cubic`;
-  // /etc/resolv.conf may be a link into /run, whose new content is empty.
+  // The script mounts an empty file system on /run. If /etc/resolv.conf is a link into /run, its target must then be created again.
   await shell(`
     mount -t tmpfs run /run
     [ -e /etc/resolv.conf ] || install -D /dev/null "$(readlink -m /etc/resolv.conf)"
@@ -67,19 +67,19 @@ export async function createNetwork(): Promise<void> {
   await filter([]);
 }
 
-/** One direction of a slow path. Its name is that of its device in the router. */
+/** One direction of a network path with added delay. `name` is the name of the path's network device in the router. */
 export interface Line {
   readonly name: string;
   readonly from: readonly string[];
   readonly to: readonly string[];
   readonly delayMs: number;
-  /** In Mbit/s. By default there is no limit. */
+  /** The bandwidth in Mbit/s. By default there is no limit. */
   readonly mbits?: number;
 }
 
 let lastTable = 0;
 
-/** Delays each packet on these lines. @returns a function that ends the delay */
+/** Delays each packet on these network paths. @returns a function that ends the delay */
 export async function delayPackets(...lines: readonly Line[]): Promise<() => void> {
   const links: ChildProcessWithoutNullStreams[] = [];
   for (const { name, from, to, delayMs, mbits = 'Inf' } of lines) {
@@ -95,13 +95,13 @@ export async function delayPackets(...lines: readonly Line[]): Promise<() => voi
       ip -n router route add default dev ${name} table ${table}
       ${from.flatMap(divert).join('\n')}`);
   }
-  // When the program exits, its device disappears, and the route with it.
+  // Killing the program that delays the packets is enough: its network device disappears, and so does the route through that device.
   return () => {
     for (const link of links) link.stdin.end();
   };
 }
 
-/** The total size of all IP packets that were sent into a line. */
+/** The total size of all IP packets that were sent over a delayed network path, in bytes. */
 export async function bytesOn({ name }: Line): Promise<number> {
   return JSON.parse(await shell(`ip -n router -json -statistics link show ${name}`))[0].stats64.tx.bytes;
 }

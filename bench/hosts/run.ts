@@ -1,4 +1,7 @@
-/** Runs the measurement as the first process of its namespaces, so that its children end with it. Arguments: a folder and `Settings`. */
+/**
+ * The measurement of `bench:hosts`. This script runs as the first process of new Linux namespaces, so all its children end when it does.
+ * Its arguments are a working folder, and `Settings` as JSON.
+ */
 import { copyFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +16,10 @@ export type Settings = Readonly<Record<'faults' | 'hosts' | 'clients', readonly 
 
 /** A fault ends after this long even if a client has not recovered. */
 const MAX_FAULT_MS = 20_000;
-/** Long enough for curl's first retry. If that fails, later ones do too, because they connect to the same address. */
+/**
+ * How long to wait for a webhook post during a fault. This covers curl's first retry. If that retry fails, later ones would fail too,
+ * because they connect to the same address.
+ */
 const MAX_WEBHOOK_MS = 13_000;
 const MAX_RUN_MS = 30 * 60_000;
 const MAX_PICTURE_MS = 10_000;
@@ -65,7 +71,9 @@ async function measure(): Promise<void> {
   if (problems.length > 0) throw new Error(problems.join('; '));
 }
 
-/** Injects the fault at each chosen host, starting with a follower and then the leader, so that both kinds are hit. */
+/**
+ * Injects the fault at each selected host in turn. It picks a follower's host first and the leader's host next, so that both roles are hit.
+ */
 async function atEachHost(fault: string, traffic: Traffic, bystander: Terminal): Promise<Outages[]> {
   const rounds: Outages[] = [];
   for (let left = settings.hosts; left.length > 0; ) {
@@ -82,12 +90,16 @@ async function atEachHost(fault: string, traffic: Traffic, bystander: Terminal):
   return rounds;
 }
 
-/** Moves all clients but the bystander to the host that is about to fail, because a fault that hits no client would prove nothing. */
+/**
+ * Moves all clients to the host that is about to fail, because a fault that hits no client would prove nothing. Only `bystander`, the
+ * client that must keep working, is moved away from that host.
+ */
 async function gatherAt(host: string, traffic: Traffic, bystander: Client): Promise<void> {
   await putFirst(host);
   await until(`all clients to be at ${host}`, async () => {
     await filter(steerTo(host));
-    // A tab may reach this host by the host's own name. Make its connection to the chat's origin lead there too.
+    // A tab's WebSocket may use the host's own name instead of the chat's name. Send a request to the chat's name as well, so that the
+    // tab's HTTP connection also goes to the host that will fail.
     for (const { tab } of traffic.clients) await tab?.page.evaluate(`void fetch('version')`);
     await sleep(1000);
     await filter([]);
@@ -121,7 +133,8 @@ async function inflict(fault: string, host: string, traffic: Traffic, bystander:
   await untilDone(clients, messages);
   const outageOf = (client: Client) => {
     const wasServed = messages.some(({ number }) => Number(client.doneMs.get(number)) < endMs);
-    // Only a webhook may stay down: it resolves the address for each message, and nothing can move it to another host.
+    // Only the webhook sender (the client without a home folder) may stay down during the fault. It resolves the chat's name for each
+    // message, and cannot fail over to another host.
     if (!wasServed && client.home) problems.push(`${client.name} was down while ${host} was ${fault}`);
     return wasServed ? longestWaitMs(client, messages) : Number.POSITIVE_INFINITY;
   };
@@ -154,7 +167,8 @@ async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<
     for (const [client, connection] of used) {
       if (connection && open.has(connection.id)) continue;
       if (connection) moves.set(client, Number(moves.get(client)) + 1);
-      // The busiest connection may be the one that has just closed, which must not count again.
+      // `busiest` was sampled earlier, so it may still name the connection that has just closed. Do not track that connection again, or its
+      // closing would be counted twice.
       const next = busiest.get(client);
       used.set(client, next?.id === connection?.id ? undefined : next);
     }

@@ -15,7 +15,7 @@ export interface Sent {
 
 export class Traffic {
   isLarge = false;
-  /** The messages sent so far. In each tick, every writing client sends the same number to its own room. */
+  /** The messages sent so far. At each tick of the timer, every posting client sends a message with the same number to its own room. */
   readonly sent: Sent[] = [];
   private readonly timer: NodeJS.Timeout;
 
@@ -35,14 +35,20 @@ export class Traffic {
     return this.sent.filter(({ sentMs }) => sentMs >= fromMs && sentMs <= toMs);
   }
 
-  /** Whether the client has confirmed or shown the first message after `fromMs`, and all messages of the following `STEADY_MS`. */
+  /**
+   * Whether the client works again: it has confirmed or shown the first message sent after `fromMs`, and all messages sent in the
+   * `STEADY_MS` after that one.
+   */
   hasRecovered({ doneMs }: Client, fromMs: number): boolean {
     const backMs = doneMs.get(this.between(fromMs)[0]?.number ?? -1) ?? Number.POSITIVE_INFINITY;
     const steadyMs = backMs + STEADY_MS;
     return Date.now() > steadyMs && this.between(fromMs, steadyMs).every(({ number }) => doneMs.has(number));
   }
 
-  /** The connection on which each client receives the most within a second. Idle connections and probes do not count. */
+  /**
+   * Finds the connection that each client really uses: the one on which it receives the most data within a second. This rules out idle
+   * connections and health probes.
+   */
   async busiestConnections(): Promise<Map<Client, Connection | undefined>> {
     const before = new Map((await connections()).map(({ id, receivedBytes }) => [id, receivedBytes]));
     await sleep(1000);
@@ -53,7 +59,7 @@ export class Traffic {
   }
 }
 
-/** The longest wait for one of these messages, in milliseconds. Infinite if the client is not done with all of them. */
+/** The longest time, in milliseconds, that the client took to confirm or show one of these messages. Infinite if one is still pending. */
 export function longestWaitMs({ doneMs }: Client, messages: readonly Sent[]): number {
   return Math.max(
     0,

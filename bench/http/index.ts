@@ -22,7 +22,8 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
     bodyOf: (post: number) => `{"room":"${ROOM}","text":"${String(post).padEnd(settings.size, 'x')}"}`,
     onConfirmed: (post: number, answer: string) => confirmed.add(post, JSON.parse(answer).position),
   };
-  // The compared system has no gateway or balancer, so ours count as server CPU time.
+  // Count the CPU time of Synod's gateway and balancer as server time. This makes the result comparable with etcd, whose servers handle
+  // HTTP themselves.
   const cpuMs = () => {
     const { balancer, servers } = cluster.cpuMs();
     return familyOf(cluster.pidOf('gateway')).reduce((sum, pid) => sum + cpuMsOf(pid), balancer + servers);
@@ -51,7 +52,8 @@ function addBot(cluster: BenchCluster): Promise<string> {
       if (event.type === 'error') reject(new Error(`cannot add a bot: ${event.message}`));
       if (event.type !== 'invited') return;
       resolve(event.token ?? '');
-      // Disconnect the owner, so that nobody reads the room. In the compared system, nobody watches the keys either.
+      // Disconnect the bot's owner, so that nobody reads the room. This matches the etcd measurement, in which nobody watches the written
+      // keys.
       owner.dispose();
     });
     owner.post({ type: 'join', room: ROOM });

@@ -11,14 +11,17 @@ export interface Endpoint {
   readonly headers: Readonly<Record<string, string>>;
   /** Returns the JSON body of a write, in ASCII. Writes are numbered from 1. */
   bodyOf(write: number): string;
-  /** Gets the body of each answer. */
+  /** Called with the response body of each successful write. */
   onConfirmed?(write: number, answer: string): void;
 }
 
 const READ_BYTES = 16 * 1024;
 const END_OF_HEAD = '\r\n\r\n';
 
-/** Resolves when every write has its answer. @throws Error if one is not 200, or if a connection ends */
+/**
+ * Sends writes continuously and measures them. Resolves when every write has its response.
+ * @throws Error if a response has a status other than 200, or if a connection closes
+ */
 export async function write(
   endpoint: Endpoint,
   serverCpuMs: () => number,
@@ -96,7 +99,7 @@ class Writers {
   }
 }
 
-/** @returns undefined if the response is incomplete */
+/** Extracts the body of an HTTP response. @returns an Error if the request failed, or undefined if the response is still incomplete */
 function bodyOf(response: string): string | Error | undefined {
   const headEnd = response.indexOf(END_OF_HEAD);
   if (headEnd < 0) return undefined;

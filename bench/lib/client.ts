@@ -1,4 +1,4 @@
-/** The product's client, as the benchmarks use it. */
+/** Creates instances of Synod's real client for the benchmarks. */
 
 import { Client, type ConnectOptions } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
@@ -11,8 +11,9 @@ import type { Transport } from '../../src/protocol/transport/transport';
 export type NewClient = (nick: string, onEvent: (event: ClientEvent) => void) => Client;
 
 /**
- * @param whose returns the signer of the next client
- * @param otherwise options that differ from the defaults
+ * Returns a function that creates clients of one cluster.
+ * @param whose a function that returns the signer (the identity) for each new client
+ * @param otherwise the client options that differ from the defaults
  */
 export function clientsOf(
   config: ClusterConfig,

@@ -1,4 +1,6 @@
-/** A private cluster for a measurement, with real processes and fresh data folders. All is removed at the end. */
+/**
+ * A private cluster for a measurement, with real processes and fresh data folders. Stopping it ends the processes and deletes the folders.
+ */
 
 import { statusKeys } from '../../src/cli/common/security';
 import { fetchReport } from '../../src/cli/maintain/status';
@@ -31,17 +33,17 @@ export interface ClusterSettings {
   readonly textBytes?: number;
   /** Turns off rate limits for everybody, including bots, whose keys are not known beforehand. */
   readonly isUnlimited?: boolean;
-  /** The executable of another version. */
+  /** The `synod` executable to run, if another version than this build is measured. */
   readonly bin?: string;
 }
 
 export class BenchCluster extends RealCluster {
-  // `create` sets these four.
+  // The next four fields are assigned by `BenchCluster.create`, not by the constructor.
   config!: ClusterConfig;
   private transport!: Transport;
   /** Creates a client in this process. Each call uses the next test account, and these accounts have no rate limit. */
   client!: NewClient;
-  /** The key of the first client's person. */
+  /** The public key of the account that the first client logs in with. */
   firstKey!: string;
   /** The process that exited unexpectedly, if any. */
   private failure: string | undefined;
@@ -75,7 +77,7 @@ export class BenchCluster extends RealCluster {
     const cluster = new BenchCluster();
     cluster.bin = bin ?? cluster.bin;
     const people = Array.from({ length: PEOPLE }, newSigner);
-    // The first client's key is the same in every run, so that generated data can be used again.
+    // Give the first client a fixed key, so that chat data generated for that key in an earlier benchmark run can be reused.
     people[1] = signerOfKey(keyOfSeed(new Uint8Array(KEY_BYTES)));
     const unlimited = people.map(({ key }) => keyText(key));
     await cluster.init(servers, balancers, `--storage=${storage}`, `--admin=${unlimited[0]}`);
@@ -113,7 +115,7 @@ export class BenchCluster extends RealCluster {
     return { balancer: cpuMsOf(this.pidOf('balancer')), servers };
   }
 
-  /** What each server has written to its disk so far, on average; NaN where the kernel does not say. */
+  /** The bytes written to disk so far, averaged over the servers; NaN if the kernel does not report them. */
   writtenBytes(): number {
     return writtenBytesOn(this.folder) / this.config.servers.length;
   }

@@ -13,7 +13,7 @@ export function temporaryFolder(name: string): string {
   return folder;
 }
 
-/** Retries, because exiting processes may still write to the folder. */
+/** Removes a folder. Retries on failure, because processes that are exiting may still write to it. */
 export function removeFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 }

@@ -13,7 +13,7 @@ export interface LoadSettings {
   readonly name: string;
 }
 
-/** Clients connect in batches of this size, because a connection storm is not what is measured. */
+/** Clients connect in batches of this size, because the benchmark measures posting and not a storm of simultaneous connections. */
 const WAVE = 100;
 const SETTLE_MS = 30_000;
 const LOOK_MS = 20;

@@ -1,4 +1,4 @@
-/** Posts at a fixed rate, round-robin over the posters, without waiting for acknowledgements. */
+/** Makes clients post in round-robin order at a fixed total rate, without waiting for acknowledgements. */
 
 const TICK_MS = 5;
 

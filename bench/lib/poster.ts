@@ -16,7 +16,7 @@ export interface PosterSettings {
   readonly fail: (reason: string) => void;
 }
 
-/** What one client did since the last `reset`. */
+/** A client that posts messages, and records their latencies since the last call of `reset`. */
 export class Poster {
   readonly latenciesMs: number[] = [];
   readonly ackTimesMs: number[] = [];
@@ -24,7 +24,7 @@ export class Poster {
   readonly delaysMs: number[] = [];
   deliveries = 0;
   posted = 0;
-  /** All acknowledged posts, regardless of `reset`. */
+  /** A checksum of all acknowledged posts. `reset` does not clear it. */
   private readonly tally = new Tally();
   private readonly sentAt = new Map<string, number>();
   /** The posts that were acknowledged but not yet seen in the room, or seen but not yet acknowledged. */

@@ -1,4 +1,4 @@
-/** Creates the signer of a new person. */
+/** Creates a signer with a new key pair, so that a client can log in as a new user. */
 import { generateKeyPairSync } from 'node:crypto';
 import { type Signer, signerOf } from '../../src/lib/signer';
 

@@ -36,7 +36,7 @@ function inLog({ log, snapshot }: StoredServer): readonly ChatEvent[] {
     if (round < next) continue;
     if (round > next) break;
     next += 1;
-    // Elections leave rounds without a batch.
+    // Skip the rounds that hold no batch of commands. A leader election can leave such rounds in the log.
     const batch = decodeBatch(value);
     if (!('bad' in batch)) events.push(...eventsOf(chat.apply(round, batch).runs));
   }

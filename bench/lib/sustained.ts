@@ -14,7 +14,7 @@ export interface SustainedSettings {
 /** A running load, with its measurements since the last `reset`. */
 export interface Posting {
   reset(): void;
-  /** One value for each acknowledged post. */
+  /** The time until the acknowledgement, in milliseconds, for each acknowledged post. */
   latenciesMs(): readonly number[];
   deliveries(): number;
   /** The servers' CPU time so far. @throws if a server has exited */
@@ -32,7 +32,7 @@ export interface Sustained {
   readonly diskBytesPerByte?: Figure;
 }
 
-/** `posting` must already be running. */
+/** Measures the throughput, latency and cost of a load over several runs. The load (`posting`) must already be running. */
 export async function measureSustained(posting: Posting, settings: SustainedSettings): Promise<Sustained> {
   settings.progress('warming up');
   await sleep(settings.warmUpSeconds * 1000);
@@ -67,7 +67,7 @@ async function watch(posting: Posting, { seconds: forSeconds, size }: SustainedS
   const seconds = (performance.now() - startedAt) / 1000;
   const cpuMs = posting.serverCpuMs() - cpuBefore;
   const writtenBytes = written() - writtenBefore;
-  // Use a typed array, which sorts millions of values quickly, because the clients are blocked during the sort.
+  // The clients run in this process, and are blocked during the sort. So use a typed array, which sorts millions of values quickly.
   const latencies = Float64Array.from(posting.latenciesMs()).sort();
   return {
     posts: latencies.length / seconds,

@@ -24,7 +24,7 @@ export class Tally {
   }
 }
 
-/** Each bit of the result depends on each bit of the number (the finaliser of MurmurHash3). */
+/** Hashes a number with the finaliser of MurmurHash3, so that each bit of the result depends on each bit of the input. */
 function mixed(number: number): number {
   let bits = number ^ (number >>> 16);
   bits = Math.imul(bits, 0x85ebca6b);

@@ -16,7 +16,11 @@ export function together(all: readonly Acknowledged[]): Acknowledged {
   return { rooms: all.flatMap(({ rooms }) => rooms), sessions: all.flatMap(({ sessions }) => sessions) };
 }
 
-/** Stops the servers if their log is on disk. @returns the number of posts @throws if the check fails */
+/**
+ * Checks that the log matches the acknowledgements that the clients received. If the log is on disk, the servers are stopped to read it.
+ * @returns the number of posts
+ * @throws if the check fails
+ */
 export async function verified(
   cluster: BenchCluster,
   { rooms, sessions }: Acknowledged,

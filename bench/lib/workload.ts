@@ -1,4 +1,4 @@
-/** The types of a workload, which runs on its own cluster and returns figures. */
+/** The types that describe a benchmark workload. A workload runs on a cluster of its own, and returns the measured values. */
 
 import type { Figure } from '../../test/support/harness/figures';
 import type { BenchCluster } from './cluster';

@@ -23,7 +23,7 @@ const AFTER_MS = 2000;
 const INSTALL_MS = 1000;
 const COLUMNS = ['while the operator does this', 'longest wait, ms: median', 'worst run'];
 
-/** The longest wait of each run, by operation. */
+/** For each operation, the longest wait for an acknowledgement in each repetition of the benchmark. */
 const waits = new Map<string, number[]>();
 
 endWith(main());

@@ -3,7 +3,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:h
 import type { PeerClient } from './peer';
 import { decode, encode, frame, Unframer } from './protobuf';
 
-/** Fields of etcd's messages (rpc.proto). */
+/** The Protocol Buffers field numbers of etcd's messages, from its rpc.proto. */
 const STATUS = { header: 1, leader: 4 };
 const HEADER = { memberId: 2 };
 const PUT = { key: 1, value: 2 };
@@ -32,7 +32,7 @@ export class EtcdConnection {
     return !this.session.closed && !this.session.destroyed;
   }
 
-  /** A unary call. */
+  /** Makes a unary gRPC call: one request and one response. */
   call(method: string, request: Buffer, onDone: (error?: Error, response?: Buffer) => void): void {
     let response: Buffer | undefined;
     let onceDone: typeof onDone | undefined = onDone;
@@ -51,7 +51,7 @@ export class EtcdConnection {
     stream.end(frame(request));
   }
 
-  /** A streaming call. */
+  /** Makes a streaming gRPC call: one request, and any number of responses. */
   listen(
     method: string,
     request: Buffer,
@@ -64,7 +64,7 @@ export class EtcdConnection {
     stream.write(frame(request));
   }
 
-  /** Whether the node is the leader. @throws if it knows of no leader */
+  /** Whether the connected etcd node is the leader. @throws if the node knows of no leader */
   async isLeader(): Promise<boolean> {
     const status = await new Promise<Buffer>((resolve, reject) => {
       this.call('Maintenance/Status', Buffer.alloc(0), (error, response) => {
@@ -91,7 +91,7 @@ export class EtcdConnection {
     });
     stream.once('error', onError);
     stream.once('close', () => onError(new Error('etcd: the connection was closed')));
-    // A call that is refused at once has its status in the headers, and no trailers.
+    // gRPC normally reports the status in the HTTP trailers. A call that is refused at once has no trailers, so check the headers too.
     stream.once('response', (headers) => {
       if (headers['grpc-status']) onError(new Error(`etcd: ${headers['grpc-message']}`));
     });
@@ -105,7 +105,7 @@ export class EtcdClient implements PeerClient {
 
   constructor(
     private readonly connection: EtcdConnection,
-    /** Unique to this client. */
+    /** A name that no other client uses, so that the keys of different clients do not collide. */
     private readonly name: string,
     size: number,
   ) {

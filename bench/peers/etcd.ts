@@ -1,4 +1,4 @@
-/** etcd: each post is a separate key, and readers watch all keys. */
+/** Runs the benchmark on etcd, for comparison. Each post writes a separate key, and readers watch all keys. */
 import { execFileSync } from 'node:child_process';
 import { freePorts } from '../../test/support/harness/ports';
 import { EtcdClient, EtcdConnection } from './etcd-client';
@@ -40,7 +40,7 @@ async function startEtcd(nodes: PeerNodes, program: string, { size }: PeerSettin
   const gateway = (node: number) => ({
     url: new URL('/v3/kv/put', clientUrl(node)),
     headers: {},
-    // etcd's JSON API expects keys in base64. Any twelve digits are valid base64, so the key needs no encoding.
+    // etcd's JSON API expects keys in base64. Any string of twelve digits is already valid base64, so the padded number is sent as it is.
     bodyOf: (write: number) => `{"key":"${String(write).padStart(12, '0')}","value":"${value}"}`,
   });
   return { version, leader, connect, gateway };

@@ -1,4 +1,7 @@
-/** Repeatedly kills the leader of a compared system under load, and measures how long no post is acknowledged. */
+/**
+ * Measures the failover of another system, such as etcd, for comparison with Synod. Repeatedly kills the leader under load, and measures
+ * how long no post is acknowledged.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Figure, figure } from '../../test/support/harness/figures';
 import { longestGap } from '../failover';
@@ -6,13 +9,13 @@ import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';
 import { NODES, type PeerClient, type PeerCluster } from './peer';
 
-/** Kills are limited, because the nodes of some systems take long to restart. */
+/** The most times that the leader is killed. It is low, because the nodes of some systems take long to restart. */
 const MAX_KILLS = 5;
 const RETRY_MS = 10;
 /**
- * How often a client sends an extra post, beyond its limit of posts in flight. Posts that a dead leader never answers use up that limit
- * until they time out. Without the extra posts, the benchmark would measure that timeout instead of the failover
- * (findings/etcd-forwarded-write.sh).
+ * The interval at which a client sends an extra post, even if it already has the maximum number of posts in flight. Posts that were sent to
+ * a dead leader stay in flight until they time out, and block new posts. Without the extra posts, the benchmark would measure that timeout
+ * instead of the failover (findings/etcd-forwarded-write.sh).
  */
 const PROBE_EVERY_MS = 50;
 const GIVE_UP_MS = 60_000;

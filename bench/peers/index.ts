@@ -19,13 +19,16 @@ const SERVER_FOLDERS = ['/usr/local/sbin', '/usr/sbin'];
 
 type PeersSettings = WorkloadSettings & { readonly workload: string };
 
-/** @throws Error if the peers do not support this workload or cluster size */
+/**
+ * Checks that a measurement can be repeated on the systems that Synod is compared with, such as etcd.
+ * @throws Error if the comparison does not support this workload or cluster size
+ */
 export function checkPeers({ workload, servers }: { readonly workload: string; readonly servers: number }): void {
   if (!WORKLOADS.includes(workload)) throw new Error(`--peers does ${WORKLOADS.join(', ')}, not ${workload}`);
   if (servers !== NODES) throw new Error(`--peers compares clusters of ${NODES}, not of ${servers}`);
 }
 
-/** Measures each peer in turn, in the same way as Synod. */
+/** Measures each of the other systems (etcd, NATS, RabbitMQ) in turn, in the same way as Synod. */
 export async function peers(settings: PeersSettings): Promise<readonly PeerResult[]> {
   const results: PeerResult[] = [];
   for (const peer of settings.workload === 'http' ? [etcd] : PEERS) {

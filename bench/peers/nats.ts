@@ -5,7 +5,7 @@ import { freePorts } from '../../test/support/harness/ports';
 import type { PeerNodes } from './nodes';
 import { NODES, type Peer, type PeerClient, type PeerCluster, type PeerSettings } from './peer';
 
-/** NATS writes to files at once, but syncs them only every two minutes (`sync_interval`). */
+/** NATS does not count as durable: it writes posts to its files at once, but syncs the files only every two minutes (`sync_interval`). */
 export const nats: Peer = {
   name: 'NATS JetStream R3',
   program: 'nats-server',

@@ -1,4 +1,4 @@
-/** The processes of a peer's cluster, and a temporary folder for their data. */
+/** Manages the server processes and the temporary data folder of a system that Synod is compared with, such as etcd. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,7 +15,7 @@ export class PeerNodes {
   /** For each server, a function that restarts it. */
   private readonly starting: (() => ChildProcess)[] = [];
   private readonly helpers: ChildProcess[] = [];
-  /** The process that exited unexpectedly, with its last output. */
+  /** An error that names a process that exited unexpectedly, and quotes its last output. Undefined if none has exited. */
   private failure: Error | undefined;
 
   /** Creates a subfolder of the cluster's folder. */
@@ -32,7 +32,7 @@ export class PeerNodes {
     this.servers.push(start());
   }
 
-  /** Kills a server, counted from 0, without waiting for it to exit. */
+  /** Kills the server with this index (from 0), without waiting for it to exit. */
   kill(node: number): void {
     const server = this.servers[node] as ChildProcess;
     server.removeAllListeners('exit');

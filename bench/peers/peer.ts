@@ -1,8 +1,10 @@
-/** A peer is another replicated log that Synod is compared with. Each runs as three nodes on this machine. */
+/**
+ * In this folder, a "peer" is another replicated log that Synod is compared with, such as etcd. Each runs as three nodes on this machine.
+ */
 import type { Endpoint } from '../http/writers';
 import type { PeerNodes } from './nodes';
 
-/** The most common cluster size for all peers. */
+/** The number of nodes in each compared system's cluster. Three is the most common size for all of these systems. */
 export const NODES = 3;
 
 export interface Peer {

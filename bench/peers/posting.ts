@@ -44,7 +44,7 @@ class Poster {
 
   constructor(private readonly client: PeerClient) {}
 
-  /** Counts what everybody posts from now on. */
+  /** Subscribes to the posts of all clients, and counts those that arrive from now on. */
   async read(): Promise<void> {
     await this.client.read((count) => {
       this.deliveries += count;

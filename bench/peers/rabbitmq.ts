@@ -22,7 +22,9 @@ export const rabbitQuorum: Peer = {
   start: (nodes, program, settings) => startRabbit(nodes, program, settings, 'quorum'),
 };
 
-/** A stream does not sync, and leaves flushing to the operating system. */
+/**
+ * RabbitMQ with a stream. It does not count as durable, because a stream never syncs its files, and leaves that to the operating system.
+ */
 export const rabbitStream: Peer = {
   ...COMMON,
   name: 'RabbitMQ stream',
@@ -39,7 +41,8 @@ const PREFETCH = 1000;
 
 async function startRabbit(nodes: PeerNodes, program: string, settings: PeerSettings, type: QueueType) {
   const { connect } = await import('amqplib');
-  // The wrapper on the PATH switches user and uses the system's data, so this runs the real scripts beside it.
+  // The RabbitMQ command on the PATH is a wrapper that switches to another user and uses the machine's own data. Bypass it by running the
+  // real scripts, which are in the folder that the command links to.
   const scripts = path.dirname(realpathSync(program));
   const basePort = await freePorts(1 + 2 * NODES);
   const connectTo = async (node: number) => {
@@ -48,7 +51,8 @@ async function startRabbit(nodes: PeerNodes, program: string, settings: PeerSett
     return connection;
   };
   const shared = { HOME: nodes.folder, ERL_EPMD_PORT: String(basePort) };
-  // Otherwise the first node starts an epmd that outlives it.
+  // Start Erlang's port mapper (epmd) here, so that it ends with the benchmark. Otherwise the first node would start one that keeps
+  // running.
   nodes.startHelper('epmd', ['epmd', '-port', String(basePort), '-address', '127.0.0.1'], shared);
   for (const [id, name] of NODE_NAMES.entries()) {
     const env = { ...shared, ...environmentOf(name, clientPort(basePort, id), nodes.folderOf(name)) };
@@ -105,7 +109,7 @@ function environmentOf(name: string, port: number, folder: string): NodeJS.Proce
   };
 }
 
-/** The queue's leader will be on the node of this connection. */
+/** Creates a queue, and binds it to the exchange. RabbitMQ puts the queue's leader on the node that `connection` is connected to. */
 async function declare(connection: ChannelModel, queue: string, type: QueueType): Promise<void> {
   const channel = await connection.createChannel();
   await channel.assertExchange(EXCHANGE, 'fanout');
@@ -130,7 +134,7 @@ function leaderOf(listed: string): number {
 }
 
 class RabbitClient implements PeerClient {
-  /** The real cause of a failure. Pending posts are told only that the channel is closed. */
+  /** The error that really caused a failure. It is kept here because pending posts get only a generic "channel closed" error. */
   private failure: Error | undefined;
 
   constructor(
@@ -153,7 +157,7 @@ class RabbitClient implements PeerClient {
 
   post(onDone: (error?: Error) => void): void {
     this.channel.publish(EXCHANGE, '', this.text, { persistent: true }, (error) => {
-      // A channel that was opened while there was no leader refuses all posts for good.
+      // Treat the client as failed, so that it reconnects: a channel that was opened while the queue had no leader refuses posts forever.
       if (error) this.failure ??= error;
       onDone(error ? this.failure : undefined);
     });

@@ -1,19 +1,19 @@
-/** Compares the peers' results with Synod's. */
+/** Compares Synod's benchmark results with those of other systems, such as etcd. */
 import type { Figure } from '../../test/support/harness/figures';
 
 type Figures = Readonly<Record<string, Figure>>;
 
-/** What one peer did, or why it was not measured. */
+/** The results of one compared system, such as etcd, or the reason why it was not measured. */
 export interface PeerResult {
   readonly name: string;
-  /** Each post is on the disks of a majority before it is acknowledged. */
+  /** Whether each post is on the disks of a majority before it is acknowledged. */
   readonly durable: boolean;
   readonly version?: string;
   readonly figures?: Figures;
   readonly missing?: string;
 }
 
-/** A peer's result, with the ratio of Synod's figure to each of its own. */
+/** The results of a compared system, and for each metric the ratio of Synod's value to that system's value. */
 export interface ComparedPeer extends PeerResult {
   readonly ratios: Readonly<Record<string, number>>;
 }

@@ -15,8 +15,8 @@ export async function halfLoad(
   const seen: (readonly [posts: number, p50: number, p99: number])[] = [];
   for (let run = 1; run <= runs; run += 1) {
     progress(`half of the load, run ${run} of ${runs}`);
-    // A new pacer for each run: sorting a million delays blocks posting, and the old pacer would send the overdue posts
-    // in a burst at the start of the next run.
+    // Use a new pacer for each run. Sorting a million latencies between runs blocks posting. A pacer that kept running would then send all
+    // overdue posts in a burst at the start of the next run.
     const pacer = new Pacer(load.posters, maxPerSec / 2);
     await sleep(warmUpSeconds * 1000);
     load.reset();

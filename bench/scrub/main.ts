@@ -1,6 +1,6 @@
 /**
- * `npm run bench:scrub`: measures how much the disk scrubbers delay posts, on three servers with a million messages. With the usual cycle
- * of a day, they would read nothing during a measurement, so the cycle lasts a minute here.
+ * `npm run bench:scrub`: measures how much scrubbing (the background check of stored files) delays posts, on three servers with a million
+ * messages. A pass over all files normally takes a day, so almost nothing would be read during a measurement. Here it takes a minute.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endWith, progress } from '../../test/support/harness/command';

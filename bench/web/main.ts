@@ -1,4 +1,7 @@
-/** `npm run bench:web`: how large the web app is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
+/**
+ * `npm run bench:web`: measures the web app's download size, its startup time on a slow phone, and its performance during a flood of
+ * messages and with a long history.
+ */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -29,7 +32,7 @@ const WATCH = `window.seen = { waits: [] };
   }).observe(document, { childList: true, subtree: true });
   addEventListener('keydown', ({ timeStamp }) => seen.waits.push(performance.now() - timeStamp));`;
 
-/** Milliseconds since navigation began. */
+/** When the input field and the messages first appeared, in milliseconds since navigation began. */
 type Start = Readonly<Record<'input' | 'messages', number>>;
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
@@ -101,7 +104,7 @@ async function open(browser: Browser, link: () => string, slower: number, viewpo
   return { page, devTools };
 }
 
-/** Polls rarely, because each poll takes CPU time from the page. */
+/** Waits until the page shows messages. Polls rarely, because each poll takes CPU time from the page being measured. */
 async function untilMessages(page: Page): Promise<void> {
   do await sleep(2000);
   while (!(await page.evaluate('seen.messages')));
@@ -127,7 +130,10 @@ async function measureStart(browser: Browser, link: () => string, slower: number
   }
 }
 
-/** Compares the start for a person in few and in many rooms. The two take turns, so that a busy machine slows both. */
+/**
+ * Compares the web app's startup time for a user in few rooms and for a user in many. The two are measured alternately, so that a busy
+ * machine slows both equally.
+ */
 async function measureRooms(browser: Browser, link: () => string, writer: ReturnType<BenchCluster['client']>) {
   const rooms = Array.from({ length: MANY_ROOMS - 1 }, (_, at) => `room${at}`);
   const written = async () => {

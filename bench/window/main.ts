@@ -15,21 +15,23 @@ import { type PhaseReport, SignalReader } from './signals';
 import { FIRST_SIZE, Typist } from './typist';
 
 const PROGRAM = path.join(__dirname, 'program.ts');
-/** Users notice a longer delay after a key press. */
+/** The target for the delay after a key press. Users notice delays that are longer than this. */
 const TARGET_MS = 50;
 /** The escape sequence that ends each redraw. */
 const DRAWN = '\u001b[?25h';
-/** Messages posted beforehand: twice as many as a window keeps. */
+/** How many messages are posted before the measurement: twice as many as the terminal window keeps in memory. */
 const EARLIER = 2 * MAX_ENTRIES_SCROLLED;
 const FILL_WINDOW = 256;
 const LOOK_MS = 20;
-/** Each poster also receives all messages of the room, as the window does. */
+/** The number of posting clients. Each of them also receives all messages of the room, as the measured window does. */
 const POSTERS = 2;
 const SIZE = 70;
 
 interface Row extends PhaseReport {
   readonly drawsPerSec: number;
-  /** The longest gap between two sent key presses, which is the baseline for the gaps between handled ones. */
+  /**
+   * The longest interval between two key presses that the benchmark sent. The intervals that the window reports must be compared with it.
+   */
   readonly longestTypedMs: number;
 }
 

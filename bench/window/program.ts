@@ -1,6 +1,6 @@
 /**
- * The measured window, with a real client and cluster. It runs on a terminal, and uses signals.ts to tell the benchmark
- * what to type and post, and to report its results.
+ * The terminal chat window that `bench:window` measures, with a real client and cluster. It runs on a terminal, and uses signals.ts to tell
+ * the benchmark what to type and post, and to report its results.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { statusKeys } from '../../src/cli/common/security';
@@ -21,7 +21,7 @@ const [file = '', room = '', seconds = '10'] = process.argv.slice(2);
 const LOOK_MS = 5;
 /** The pause after each phase, in which pending messages arrive. */
 const SETTLE_MS = 500;
-/** Earlier messages that are asked for on joining, as `synod chat` does. */
+/** How many earlier messages the window requests when it joins a room. `synod chat` requests the same number. */
 const HISTORY = 100;
 
 /** Counts what the window has received. */
@@ -103,7 +103,7 @@ function forSeconds(): Promise<unknown> {
   return sleep(Number(seconds) * 1000);
 }
 
-/** Waits until the window has loaded as many earlier messages as it keeps. */
+/** Waits until scrolling back has loaded the maximum number of earlier messages that the window keeps in memory. */
 async function untilBack(): Promise<void> {
   while (seen.earlierMessages < MAX_ENTRIES_SCROLLED) await sleep(LOOK_MS);
 }

@@ -13,7 +13,7 @@ export interface PhaseReport {
   readonly p99GapMs: number;
   /** History messages fetched so far. */
   readonly earlierMessages: number;
-  /** Measured after a garbage collection. */
+  /** The size of the JavaScript heap after a garbage collection, in megabytes. */
   readonly heapMb: number;
   readonly residentMb: number;
 }
@@ -25,7 +25,7 @@ export type Signal =
   | { readonly type: 'report'; readonly report: PhaseReport }
   | { readonly type: 'end' };
 
-/** An OSC sequence with an unassigned number, which terminals ignore. */
+/** The start of each signal: an OSC escape sequence with an unassigned number, so that terminals ignore it. */
 const START = '\u001b]5379;';
 const END = '\u0007';
 
@@ -33,7 +33,7 @@ export function encodeSignal(signal: Signal): string {
   return START + JSON.stringify(signal) + END;
 }
 
-/** Finds signals in what a window writes, however it is cut into chunks. */
+/** Extracts the benchmark's signals (escape sequences) from the window's output, even if a signal is split across chunks. */
 export class SignalReader {
   private rest = '';
 
@@ -43,7 +43,7 @@ export class SignalReader {
     const found = parts.slice(1).map(decode);
     const isWhole = parts.length > 0 && last.includes(END);
     if (isWhole) found.push(decode(last));
-    // The beginning of a signal may be at the end of a chunk.
+    // Keep the end of this chunk, because it may hold the beginning of a signal that the next chunk completes.
     this.rest = parts.length > 0 && !isWhole ? START + last : last.slice(-START.length);
     return found;
   }

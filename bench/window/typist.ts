@@ -1,4 +1,4 @@
-/** Types on a window. */
+/** Simulates a user who types in the terminal chat window. */
 import type { IPty } from '@lydell/node-pty';
 import type { Typing } from './signals';
 

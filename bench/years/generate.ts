@@ -13,9 +13,12 @@ export interface Size {
 }
 
 export const MB = 2 ** 20;
-/** Everybody is in this room, and it gets one message in 200. */
+/** The room that all users are in. One in every 200 messages is posted there. */
 export const LOBBY = 'lobby';
-/** At every size, these two rooms have `PAGE` messages spread over the whole history. In `THREAD_ROOM`, they all belong to one thread. */
+/**
+ * `QUIET_ROOM` and `THREAD_ROOM` each have `PAGE` messages, spread over the whole history, however large the chat is. In `THREAD_ROOM`, all
+ * of these messages belong to one thread.
+ */
 export const QUIET_ROOM = 'quiet';
 export const THREAD_ROOM = 'thread';
 /** This room has `PAGE` messages at the start of the history, and none later. */
@@ -29,7 +32,7 @@ const CHUNK_BYTES = 64 * 1024;
 const random = seededRandom(1);
 const pick = (count: number) => randomInt(random, 0, count);
 const WORDS = Array.from({ length: 50_000 }, () => pick(36 ** (3 + pick(4))).toString(36));
-/** About 100 bytes. Word frequencies follow Zipf's law, as in a natural language. */
+/** Generates a message of about 100 bytes. Word frequencies follow Zipf's law, as in a natural language. */
 const newText = () => Array.from({ length: 18 }, () => WORDS[Math.floor(WORDS.length ** random.next()) - 1]).join(' ');
 
 export const say = (room: string, text = newText()) => ({ type: 'say', room, kind: 'message', text }) as const;

@@ -1,4 +1,7 @@
-/** Measures one build, with that build's own data format, servers and client. Runs as a child of main.ts, and sends it each figure. */
+/**
+ * Measures one build for `bench:years`, with that build's own data format, servers and client. Runs as a child process of main.ts, and
+ * sends each result to it.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
@@ -26,7 +29,7 @@ const STARTS = 7;
 const QUERY_TURNS = 21;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
-/** By this long after its start, a server has begun to build or check its search index. */
+/** A server begins to build or check its search index at most this long after it starts. */
 const INDEX_DELAY_MS = 6000;
 /** An idle server uses less CPU time than this in a second. */
 const IDLE_CPU_MS = 60;
@@ -70,7 +73,8 @@ async function measure(): Promise<void> {
   const reader = await connect(nickOf(0), (event) => {
     if (event.type === 'erased') erased.resolve(event.erased === event.servers);
   });
-  // A post is quicker at the leader, so three clients take turns. The balancer spreads them over the servers.
+  // Posts are faster through the leader. To average that out, three clients post in turn, and the balancer assigns them to different
+  // servers.
   const posters = [await connect('ann'), await connect('bob'), await connect('cy')] as const;
   await done(reader.post(say(LIVE_ROOM, 'to be erased')));
   for (let count = 0; count < MENTIONS; count += 1)
@@ -167,7 +171,10 @@ async function reportCost(name: string, act: () => Promise<unknown>): Promise<vo
   report(`${name}: MB written`, (perServer(writtenBytesOf) - bytes) / MB);
 }
 
-/** Waits for a second in which no server works. CPU time alone does not tell: on a busy machine the index thread gets almost none. */
+/**
+ * Waits until all servers have been idle for one second. Low CPU time is not enough, because on a busy machine the search index's thread
+ * may have work but get almost no CPU time. So this also checks the state of the threads.
+ */
 async function untilIdle(): Promise<void> {
   const before = pids().map((pid) => ({ pid, cpuMs: cpuMsOf(pid) }));
   let alwaysBusy = pids();

@@ -71,13 +71,14 @@ test('a backup taken under load has all acknowledged posts; after it is restored
   expect(await botEnd).toBe('other-log');
   alice.post('after', 'after the restore');
   await alice.allAcked();
-  // Server 3 may have exited already, if it heard from the restored servers before they voted.
+  // Wait for server 3 to log that its data differs from the restored majority's. It may already have exited, if it heard from the restored
+  // servers before they voted.
   await cluster.untilLogged('server 3', /is not the one that a majority of the cluster has/);
   await cluster.signal('server 3', 'SIGTERM');
   cluster.startServer(3);
   await cluster.untilEqual();
-  // Server 3 moves the messages that only it had to a separate folder. No other copy of them exists, so the folder is marked to keep
-  // erasures from deleting it.
+  // Server 3 has moved the messages that were newer than the backup to a separate folder. No other server has them, so the folder is marked
+  // as a possible last copy, which keeps later erasures from deleting it.
   const incidents = diskEventsIn(readFileSync(path.join(cluster.dataDir(3), 'incidents'), 'utf8'));
   expect(incidents.filter(isAboutLastCopy)).toMatchObject([{ text: expect.stringContaining('server-3/damaged') }]);
 
@@ -144,14 +145,15 @@ test('if applying one log round crashes every server, backing up a data folder w
   await expect(withBug('', 'backup', rescued, '--id', '1')).resolves.toMatchObject({ status: 73 });
   for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
 
-  // A server that hits the bug names the round and the rescue command. It may need a peer to learn that the round is committed.
+  // A server that hits the planted bug must print the failing round and the command that rescues the data. Start server 2 as well, because
+  // server 1 may need it to learn that the round is committed.
   cluster.startServer(2);
   const { status, stderr } = await withBug('throw', 'server', '--id', '1');
   const [, round = ''] = /round (\d+) cannot be applied.* --id 1 --before \1,/.exec(stderr) ?? [];
   expect([status, round]).toEqual([70, expect.stringMatching(/\d/)]);
   await cluster.signal('server 2', 'SIGTERM');
 
-  // If the round kills the process before it can print an error, the second attempt at a backup names the round.
+  // If applying the round kills the process, the first backup cannot print an error. The second attempt must then name the round.
   await withBug('kill', 'backup', rescued, '--id', '1');
   expect((await withBug('kill', 'backup', rescued, '--id', '1')).stderr).toContain(`add --before ${round} `);
   expect(await withBug('kill', 'backup', rescued, '--id', '1', '--before', round)).toMatchObject({ status: 0 });
@@ -193,7 +195,8 @@ test('a Slack import overwrites existing data only with --replace; invitations t
   await cluster.signal('server 1', 'SIGTERM');
   await cluster.signal('balancer', 'SIGTERM');
   expect(await synod(command)).toMatchObject({ status: 65, stderr: expect.stringContaining('add --replace') });
-  // A terminal that has used a link has a separate key for this chat. The import must make that key the admin's.
+  // A terminal that has signed in with a link has a separate key for this chat, besides its default key. The import must give the admin's
+  // account to that separate key.
   makeIdentityForLink(targetOf({ config: cluster.config }), identityFile(), 'CODE');
   expect(await synod([...command, '--replace'])).toMatchObject({ status: 0 });
   expect(readdirSync(cluster.folder).join()).toContain('.before-import-');

@@ -1,4 +1,4 @@
-/** Two real balancers, which fail in turn. */
+/** Tests failover between two real balancer processes, which fail one after the other. */
 
 import path from 'node:path';
 import { Cluster, synod } from '../support/harness/cluster';
@@ -26,7 +26,7 @@ test('no message or session is lost when one balancer is killed, and later the o
 
   await cluster.addBalancer(2);
   await cluster.signal('balancer', 'SIGKILL');
-  // The count includes the gateway's own session and that of its push sender.
+  // Besides the test's clients, the balancer counts two sessions of the gateway: its own, and that of its push sender.
   await cluster.until(({ balancers }) => balancers[1]?.clients === 5, 'everybody on the second one');
   await load.acks(50);
   await cluster.addBalancer(1);
@@ -41,7 +41,7 @@ test('no message or session is lost when one balancer is killed, and later the o
   expect(anna.lines.filter((line) => / (?:QUIT|PART)\b/.test(line))).toEqual([]);
   expect(load.clients.flatMap(({ events }) => events).filter(({ event }) => event === 'offline')).toEqual([]);
 
-  // A client with only a key file also knows the second balancer.
+  // A client that has only a key file, and no configuration, must also fail over to the second balancer.
   await cluster.signal('balancer 2', 'SIGCONT');
   await cluster.signal('balancer', 'SIGTERM');
   const history = await synod(['history', '--key', path.join(cluster.folder, 'keys/client.key'), '--to', '1']);

@@ -1,4 +1,7 @@
-/** Shared setup for the web app's tests: a real browser and a real cluster with a gateway. With PICTURES=FOLDER, they save screenshots. */
+/**
+ * Shared setup for the web app's tests: a real browser, and a real cluster with a gateway. With PICTURES=FOLDER, the tests save
+ * screenshots.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -158,7 +161,7 @@ export async function addDevice(page: Page): Promise<string> {
 export async function openMenu(message: Locator): Promise<void> {
   const page = message.page();
   if (!isPhone(page)) {
-    // The button exists only on the message under the mouse, and new messages may move that away, so retry.
+    // The menu button exists only on the message under the mouse. A new message may push that message away from the mouse, so retry.
     await until('the menu', async () => {
       const more = message.getByRole('button', { name: 'More', exact: true });
       await message
@@ -190,7 +193,10 @@ export const sees = (page: Page, text: string | RegExp, where = '.room .messages
 export const shown = async (page: Page, where = '.room .message .text') =>
   (await page.locator(where).allTextContents()).join('\n');
 
-/** Waits until the web app's offline copy contains a text. Messages are saved only once their retention period is known. */
+/**
+ * Waits until the web app has saved a text in its offline copy of the messages. This can take a moment, because the app saves messages only
+ * after it has learned their retention period.
+ */
 export function untilSaved(page: Page, text: string): Promise<void> {
   const saveAndRead = `dispatchEvent(new Event('pagehide')), localStorage['last seen 3'] ?? ''`;
   return until('the offline copy', async () => (await page.evaluate<string>(saveAndRead)).includes(text));
@@ -199,7 +205,7 @@ export function untilSaved(page: Page, text: string): Promise<void> {
 /** Checks accessibility with axe in both themes, and that nothing is wider than the screen. */
 export async function inspect(page: Page, name: string): Promise<void> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(AXE);
-  // The themes differ only in their colours, so the dark one needs only the colour rules.
+  // The two themes differ only in their colours, so the dark theme is checked only against axe's colour rules.
   for (const [colorScheme, rules] of [
     ['dark', "{ runOnly: ['color-contrast', 'link-in-text-block'] }"],
     ['light', '{}'],
@@ -219,8 +225,8 @@ export async function inspect(page: Page, name: string): Promise<void> {
 }
 
 /**
- * A network between browser and gateway. It can fall silent, as when a laptop sleeps or a phone leaves a WLAN. Or it refuses
- * WebSockets, as some proxies do.
+ * Starts a proxy that simulates a faulty network between browser and gateway. It can silently stop forwarding, as when a laptop sleeps or a
+ * phone leaves its Wi-Fi. It can also refuse WebSockets, as some proxies do.
  */
 export async function network() {
   const sockets: Socket[] = [];

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
-/** Small, so that a listing has several pages. */
+/** The number of keys in each page of a bucket listing. It is small, so that the tests exercise pagination. */
 const PAGE_KEYS = 5;
 
 type Answer = readonly [status: number, body: string | Buffer];

@@ -22,7 +22,7 @@ const CHATTER = [
   'Can we keep the old address for another month?',
 ];
 
-/** @returns Maya's client, which has read nothing, and Ada's */
+/** Posts the day's messages. @returns the clients of two users: Maya, who has read none of the messages, and her colleague Ada */
 export async function busyDay(cluster: Cluster) {
   const team = NICKS.map((nick) => cluster.client(nick));
   const [maya, ada, jonas, priya] = team as [JsonClient, JsonClient, JsonClient, JsonClient];

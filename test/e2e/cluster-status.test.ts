@@ -16,7 +16,7 @@ test('/cluster reports which servers are up, and what one more failure would cau
   await cluster.until(({ leader }) => leader !== 0 && leader !== first, 'another leader');
   const bob = cluster.client('bob');
   await bob.joined();
-  // The killed server may take a moment to be reported as silent.
+  // Ask for the status repeatedly, because it may take a moment until the killed server is reported as `silent`.
   const silent = (event: ClientEvent) =>
     event.type === 'cluster' && JSON.stringify(event.servers).includes('"state":"silent"');
   const seen = bob.until(silent, 'the silent server');

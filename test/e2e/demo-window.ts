@@ -4,7 +4,7 @@ import { ChatWindow, type ChatWindowOptions } from '../support/harness/chat-wind
 export const KEYS = {
   kill: '\u001b[15~',
   freeze: '\u001b[17~',
-  // Ctrl-X 7, so that the tour also covers the replacement for function keys.
+  // Use Ctrl-X 7 instead of F7, so that the test also covers the shortcuts for terminals without function keys.
   wipe: '\u00187',
   restart: '\u001b[19~',
   select: '\u001b[20~',

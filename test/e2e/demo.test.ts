@@ -45,7 +45,7 @@ test("following the demo's hints breaks the cluster in every way, but loses no m
   for (const [shown, keys] of TOUR) {
     await window.until(shown);
     window.write(keys);
-    // The demo rightly refuses a wipe if another server answers late, as it may on a busy machine, so retry.
+    // The demo refuses to wipe a server's data while another server is slow to answer, which can happen on a busy machine. So retry.
     while (keys === KEYS.wipe && (await window.until(/\d wiped|not wiped/)) === 'not wiped') {
       window.write(keys);
       await sleep(RETRY_MS);

@@ -1,4 +1,4 @@
-/** `synod deploy`, against an ssh that only records what it is asked to run. */
+/** Tests `synod deploy` with a fake `ssh` program, which only records the scripts that it is asked to run. */
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -37,7 +37,8 @@ function withSsh(cases: string, words: readonly string[], nodeFlags: readonly st
   const ssh = [
     '#!/bin/sh',
     `shift $(($# - 2)); host=$(echo \${1#*@} | cut -c 1); script=$2`,
-    // The text of ops/probe.js would match many patterns, so only its task is kept.
+    // The script that probes the ports contains all of ops/probe.js, whose source would match many of the `case` patterns. So shorten the
+    // script to the word "probe" and the call at its end.
     `case $2 in *probePorts*) script="probe \${2##*fail}";; esac`,
     `echo $host \${1%@*} $script >> ${at('log')}`,
     `case "$host $script" in ${cases}`,
@@ -162,7 +163,7 @@ testWith(['openssl'], "a deploy gives every host the local CA's root, outside th
 
 testWith(['openssl'], "a deploy refuses a host whose Caddy has another local CA than the operator's", async () => {
   await synod(['init', ...flags, '--certificates', 'local', '--admin', 'A'.repeat(43), '--out', at('lost')]);
-  // The checks of the CA really run, against a folder on this machine.
+  // Let the fake ssh really run the script lines that inspect Caddy's local CA, with Caddy's folder replaced by a test folder.
   const checks = `echo "$script" | grep authorities/local | sed 's,/var/lib/caddy[a-z/.]*/local,${at('ca')},g' | sh`;
   const refusal = () => deploy(`*boot_id*) ${checks} && echo $host;;`, 'lost').stderr;
   expect(refusal()).toBe('');

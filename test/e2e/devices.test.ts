@@ -1,4 +1,4 @@
-/** One person on several devices, who closes clients and comes back, with real processes. */
+/** Tests, with real processes, a user who has several devices, and who closes and reopens their clients. */
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import type { AnswerEvent, HistoryEvent } from '../../src/client/session/events';
@@ -55,7 +55,7 @@ test('closing a client does not leave its rooms, so a script that posts repeated
     return event.room === 'hall' && event.nick === 'cron' ? [event.type === 'message' ? event.text : event.event] : [];
   });
   expect(seen).toEqual(['join', 'backup 1 done', 'backup 2 done', 'backup 3 done']);
-  // Without --room, the client is still in its earlier room.
+  // A client that is restarted without --room is still in the room that it joined before.
   const again = cluster.client('cron');
   const welcome = await again.until(({ type }) => type === 'welcome', 'a welcome');
   expect(welcome).toMatchObject({ rooms: ['hall'] });

@@ -77,7 +77,7 @@ testPage(
     await sees(bob, 'launch-plan', 'h1');
     expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby' }] });
 
-    // A member is offered only what a member may do.
+    // The room's dialog must not offer an ordinary member any action that needs more rights.
     await press(bob.locator('h1'), /launch-plan/);
     await says(bob, 'Who can post');
     expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['Leave']);

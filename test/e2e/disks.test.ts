@@ -1,6 +1,6 @@
 /**
- * Disks that are full, fail, are slow or lose writes. The affected server either stops before it acknowledges more, or
- * is not waited for. It catches up once its disk works again.
+ * Tests servers whose disks are full, fail, are slow or lose writes. The affected server must either stop before it acknowledges anything
+ * more, or fall behind without delaying the other servers. It must catch up once its disk works again.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -187,7 +187,7 @@ describe('disk faults in one cluster', () => {
     await client.joined();
     disk.does(`slow ${SLOW_SYNC_MS}`);
     const before = disk.syncs;
-    // Posts one at a time, so that waiting for the slow disk would cost one of its syncs for each post.
+    // Post 200 messages one at a time. If the cluster waited for the slow disk, that disk would sync once for each post.
     for (let number = 1; number <= 200; number += 1) {
       client.post(`${whose}-${number}`, `${whose}-${number}`);
       await client.allAcked();
@@ -244,7 +244,9 @@ describe('a server whose journal', () => {
     load = await Load.start(cluster);
   });
 
-  /** Stops a follower between writes: losing a write that it had not finished would not count as damage. */
+  /**
+   * Stops a follower cleanly, so that its last write is complete. Damage to an unfinished write would look like a crash, not like damage.
+   */
   async function stopFollower(): Promise<{ id: number; folder: string }> {
     const id = (await cluster.untilServing()).leader === 3 ? 2 : 3;
     await cluster.signal(`server ${id}`, 'SIGTERM');
@@ -289,7 +291,7 @@ test('a server whose history is damaged gets those files again, while its client
   const messages = 4000;
   const text = 'x'.repeat(3000);
   await newCluster();
-  // So that there are several segments.
+  // Take snapshots more often, so that the history consists of several segment files.
   cluster.configure((config) => {
     config.limits.snapshotBytes = 1_048_576;
   });
@@ -310,7 +312,7 @@ test('a server whose history is damaged gets those files again, while its client
     if (at % 3 === 0) rmSync(segment);
     else flip(segment, statSync(segment).size >> 1);
   }
-  // One reader for each server, which pages back to the first message.
+  // Connect one client to each server, and let each page back to the first message, so that the damaged segment is read.
   const readers = cluster.serverIds.map((id) => cluster.client(`reader-${id}`));
   await Promise.all(readers.map((reader) => reader.joined()));
   await Promise.all(readers.map((reader) => readBack(reader, messages)));

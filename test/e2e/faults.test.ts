@@ -106,7 +106,7 @@ describe('with storage on disk,', () => {
       'its return',
     );
     await load.acks(100);
-    // The wiped server votes again, so there is still a majority when another one dies.
+    // Kill the other follower. Posting can continue only if the wiped server votes again, and so forms a majority with the leader.
     const other = cluster.serverIds.find((id) => id !== leader && id !== wiped) ?? 0;
     await cluster.signal(`server ${other}`, 'SIGKILL');
     await load.acks(100);

@@ -28,7 +28,7 @@ fs.writev = instead(writev, (fd, buffers, at, written) => {
   else write();
 });
 
-/** Copies the properties that `promisify` needs to the replacement. */
+/** Copies the properties of an `fs` function to the function that replaces it, because `util.promisify` depends on them. */
 function instead(original, replacement) {
   return Object.defineProperties(replacement, Object.getOwnPropertyDescriptors(original));
 }

@@ -1,6 +1,7 @@
 /**
- * Counts a client's network round trips without a clock. The gate holds back what the client sends, and releases it in batches, called
- * flights. If the client reaches its goal after n flights, it needs at most n round trips. A slow machine only makes the test wait longer.
+ * Counts a client's network round trips without measuring time. A gate holds back the messages that the client sends, and releases them in
+ * batches, called flights. If the client reaches its goal after n flights, it needs at most n round trips. The count does not depend on the
+ * machine's speed.
  */
 import type { Frames } from '../../src/protocol/transport/transport';
 import { createClientCodec } from '../../src/protocol/wire/client';

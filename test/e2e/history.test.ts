@@ -50,7 +50,7 @@ test('synod history prints all messages of a room, a range of them, or the match
     expect(await history('--search', 'xx from:alice')).toEqual(texts.toReversed());
   };
   await look();
-  // After a restart from a snapshot, the servers have no earlier messages in memory.
+  // Restart all servers. They load a snapshot and so have no earlier messages in memory, which makes them read the history from disk.
   await Promise.all(cluster.serverIds.map((id) => cluster?.signal(`server ${id}`, 'SIGKILL')));
   for (const id of cluster.serverIds) cluster.startServer(id);
   await cluster.untilServing();

@@ -35,7 +35,10 @@ import { greeting } from '../unit/protocol/transport/zmtp';
 jest.setTimeout(120_000);
 
 const NOTHING = Buffer.alloc(0);
-/** Numbers with which the balancer identifies a client's assignment to a server. These belong to other clients, or to nobody. */
+/**
+ * Assignment numbers for the attacker to forge. The balancer gives each client such a number when it assigns the client to a server. The
+ * numbers here belong to other clients, or to nobody.
+ */
 const ASSIGNMENTS = [0, 1, 2, 99, 65_535];
 
 let cluster: Cluster;
@@ -58,7 +61,10 @@ afterAll(() => cluster.stop());
 beforeEach(async () => {
   before = await cluster.untilEqual();
 });
-/** After each attack, checks that the processes, leader and ballot are unchanged, and that the log gains only the post made here. */
+/**
+ * After each attack, posts one message as a well-behaved client. Checks that this post is the only new entry in the log, and that the
+ * processes, the leader and the ballot are unchanged.
+ */
 afterEach(async () => {
   for (const socket of strangers.splice(0)) socket.close();
   client.post(`post-${client.posted.length}`, 'still here');
@@ -73,7 +79,7 @@ afterEach(async () => {
   expect(after.servers[0]?.position).toBe((before.servers[0]?.position ?? 0) + 1);
 });
 
-/** Socket options for connecting with the key of `holder` to a port of `at`. */
+/** Returns the options for a socket that authenticates with the key of `holder`, and expects the other end to have the key of `at`. */
 function keysOf(holder: string, at: string) {
   const { publicKey, secretKey } = readKeyFile(keyFileOf(config, holder));
   const theirs = readPublicKeys(config).get(at) ?? null;
@@ -216,7 +222,7 @@ describe("with a client's key", () => {
     const stranger = come();
     await stranger.say(hello());
     const { assignment } = await stranger.hears('assigned');
-    // With this payload a ping counts as 16 frames, so that a slow machine exceeds the limit too.
+    // The rate limit counts a ping with this payload as 16 frames, so even a slow machine sends enough to exceed the limit.
     const payload = Buffer.alloc(15 * config.limits.balancer.frameBytes);
     const ping = [encodeClient({ type: 'ping', assignment, token: 0 }), payload];
     let isOver = false;
@@ -277,7 +283,7 @@ describe("with a server's key", () => {
         const [answer] = await socket.receive();
         return codec.decodePeer(answer as Buffer);
       };
-      // The lowest ballot, so the current leader's is at least as high.
+      // Use the lowest possible ballot, so that these requests cannot depose the current leader.
       const ballot = { counter: 1, server: 1 };
       const prepare = { type: 'Prepare', ballot, from: 0 } as const;
       for (const from of [0, id, 99]) expect(await sendRequest(from, prepare)).toHaveProperty('bad');

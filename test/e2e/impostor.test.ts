@@ -15,7 +15,10 @@ jest.setTimeout(120_000);
 /** The time within which a post must be acknowledged, whatever an impostor does. */
 const ACK_MS = 1000;
 
-/** A server's warning about an impostor. Its text depends on whether the greeting is read before the close. */
+/**
+ * Matches the warning that a server logs about an impostor. There are two wordings, depending on whether the server reads the impostor's
+ * ZeroMQ greeting before the connection closes.
+ */
 const WHY = /tcp:\S+ (?:has a different key than this process expects|and this process do not agree on encryption)/;
 
 let cluster: Cluster;
@@ -79,7 +82,7 @@ test("an impostor at a stopped server's addresses is ignored, with any key but t
   for (const [guise, keys] of guises(config, others)) {
     const there = await Impostor.ofServer(config, away, keys);
     impostor = there;
-    // Each running server connects to both addresses.
+    // Wait until every running server has connected to both of the impostor's addresses.
     const { pub, rep } = config.servers[away - 1] as { pub: string; rep: string };
     await until('all have come', () => [pub, rep].every((address) => (there.met.get(address) ?? 0) >= living.length));
     expect([guise, (await postedIn(client, guise)) < ACK_MS]).toEqual([guise, true]);

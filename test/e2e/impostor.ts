@@ -9,7 +9,10 @@ import { createPeerCodec } from '../../src/protocol/wire/peer';
 
 const BETWEEN_LIES_MS = 10;
 const NOTHING = Buffer.alloc(0);
-/** Higher than any real ballot, so a server that trusts the impostor follows it. */
+/**
+ * The ballot number in the forged messages. It is higher than any real one, so a server that trusted the impostor would accept it as
+ * leader.
+ */
 const counter = 1_000_000;
 
 interface Stall {

@@ -137,7 +137,7 @@ test('a nick change is announced once, however many rooms the user is in', async
     if (lines.length > 0 && changes.length > 0)
       expect(changes).toEqual([expect.stringMatching(/^:gina!gina@\w+\.synod NICK gigi$/)]);
   }
-  // The password still works with the nick that it was created for.
+  // An IRC password must still work with the nick that the user had when the password was created.
   gina.send('QUIT');
   await gina.until(/^\*closed/);
   const again = await client('gigi', 'PASS gina:sesame').enter(port);
@@ -212,7 +212,7 @@ test('IRC users with a password keep their account after disconnecting, and anon
   await dora.enter(port);
   expect(await dora.until(/ JOIN /, from)).toMatch(/^:dora!dora@\w+\.synod JOIN #yard$/);
 
-  // They also stay in their rooms when they move to another gateway.
+  // A user with an account also stays in their rooms when they move to another gateway.
   const watcher = cluster.client('watcher', '--room', 'yard');
   await watcher.joined('yard');
   await cluster.signal('gateway', 'SIGTERM');

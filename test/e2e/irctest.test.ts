@@ -1,4 +1,7 @@
-/** CI does not run irctest. This runs the part of our irctest controller that depends on Synod, so that it cannot break unnoticed. */
+/**
+ * The IRC conformance suite irctest does not run in CI. This test runs the Synod-specific part of our adapter for irctest
+ * (irctest/synod_cluster.py), so that a change to Synod cannot break the adapter unnoticed.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
@@ -6,7 +9,7 @@ import { IrcClient } from '../support/harness/irc-client';
 import { freePorts } from '../support/harness/ports';
 import { testWith } from '../support/harness/programs';
 
-/** Starts a gateway as the controller does, and stops everything when its input ends. */
+/** A Python script that starts a cluster and a gateway as our irctest adapter does, and stops both when its standard input ends. */
 const SCRIPT = `
 import sys
 from synod_cluster import Cluster

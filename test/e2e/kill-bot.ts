@@ -44,7 +44,8 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
     }, `answer ${count}`);
   try {
     await sender.send({ type: 'join', room: ROOM });
-    // Creates the consumer first, so that no command is missed if the first bot is killed while it starts.
+    // Create the bot's event consumer before any command is posted. Otherwise commands would be missed if the first bot process were killed
+    // before it had created the consumer itself.
     await watcher.send({ type: 'add-consumer', name: 'pings' });
     void (async () => {
       for await (const event of sender) if (event.type === 'message' && event.isFromBot) answered += 1;
@@ -63,7 +64,7 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
         while (posts.length < count) posts.push(sender.post(ROOM, '!ping'));
       };
       const total = Math.round((commands * kill) / kills);
-      // Hold a command back, so that the second instance of the bot has work left when it takes over.
+      // When two instances of the bot run, keep one command for later, so that the standby instance has work to do when it takes over.
       postUpTo(isPair ? total - 1 : total);
       if (killedServers < Math.round((serverKills * kill) / kills)) {
         await servers;
@@ -84,7 +85,7 @@ export async function killBot(cluster: Cluster, script: string, { commands, kill
     }
     await servers;
     const requested = await Promise.all(posts);
-    // Once the consumer has passed the last command, no more answers can follow.
+    // Wait until the bot's consumer has moved past the last command in the log. After that, the bot posts no more replies.
     const end = requested.at(-1)?.position ?? 0;
     await until(async () => ((await watcher.query('consumers'))[0]?.position ?? 0) >= end, 'the end of the commands');
     return { busyKills, takeovers, ...compare(requested, await answersIn(watcher)) };

@@ -37,7 +37,7 @@ afterAll(async () => {
   rmSync(path.dirname(project), { recursive: true, force: true });
 });
 
-/** The environment of the bot: it has no home folder. */
+/** The environment variables for the bot's process. `HOME` names a folder that does not exist, because a bot must work without one. */
 const asBot = () => ({ SYNOD_TOKEN: token, PATH: process.env.PATH, HOME: path.join(cluster.folder, 'no-home') });
 
 function start(args: readonly string[], env: NodeJS.ProcessEnv = asBot()) {
@@ -113,7 +113,7 @@ describe('the installed package', () => {
   });
 
   test('starts a cluster that confirms a message', () => {
-    // This ends with status 0 only when the message is confirmed.
+    // `synod demo` exits with status 0 only once the message is confirmed, and `command` throws on any other status.
     expect(command(['demo', '--nick', 'alice'], 'hello\n')).toContain('#lobby <alice> hello\n');
   });
 
@@ -239,7 +239,7 @@ test('a bot that handles an event can already find that event in the history, ev
       if (type === 'message' && (last?.index ?? 0) < index) missing.push(index);
     }
   };
-  // Several consumers, so that one of them queries a server that lags.
+  // Connect several bots, so that at least one is assigned to a follower. The test makes the followers lag by freezing them briefly.
   const handlers: Promise<void>[] = [];
   for (const name of ['a', 'b', 'c', 'd']) {
     const chat = await bot();
@@ -363,8 +363,8 @@ describe('synod lock', () => {
   /** A command whose processes ignore SIGTERM. One of them is orphaned, and one has an empty environment. */
   const STUBBORN = 'trap "" TERM; (sleep 600 & echo $!); env -i sleep 600 & echo $!; echo $$; wait';
   /**
-   * The lease is long because a busy machine adds seconds of delay. `synod lock` allows a sixth of the lease for killing its command, and
-   * half of the lease for a renewal.
+   * The lease of the lock, in seconds. `synod lock` derives its deadlines from it: a sixth of the lease for killing its command, and half
+   * for a renewal. The lease is long so that these deadlines hold on a busy machine, which adds seconds of delay.
    */
   const LEASE_S = '24';
   const running = (stdout: string) => allProcesses().filter(({ pid }) => stdout.split('\n').includes(String(pid)));
@@ -436,7 +436,7 @@ test('every error of the client library has an error code', async () => {
 });
 
 test('a slow library client or event consumer misses no message, and does not hold them all in memory', async () => {
-  // More messages than the library buffers, so it would fail without backpressure.
+  // The script posts more messages than the library can buffer, so it succeeds only if the library applies backpressure.
   const code = `
     import { connect } from 'synod';
     const key = process.argv[1];

@@ -12,7 +12,7 @@ import { installRelease } from './releases/program';
 let cluster: Cluster;
 let port: number;
 let stranger: WebSocketServer | undefined;
-/** Offsets from `port`, which is the port of the chat's first URL. */
+/** Port offsets, added to the port of the chat's first URL: the chat's new URL, the attacker's server, and a port where nothing listens. */
 const MOVED = 1;
 const STRANGER = 2;
 const CLOSED = 3;
@@ -97,7 +97,8 @@ test("a forged link to an attacker's server does not make a terminal log in ther
   }
   expect(opens).toEqual([]);
 
-  // The admin's terminal has only ever used the configuration file, so it cannot tell that the link is forged.
+  // The admin's terminal has so far connected only with the configuration file, never with a link. It therefore knows no URL of the chat to
+  // compare with, and cannot tell that this link is forged.
   const admin = (await synod(['identity'])).stdout.trim();
   const relayed = await synod(['chat', withoutBalancer(atStranger(link)), '--json']);
   expect(relayed.status).toBe(69);
@@ -122,7 +123,7 @@ test("a new user whose link names an old URL or a relay logs in only at the chat
   namesItself = true;
   expect((await bob.chat(atStranger(link))).output).toContain(`claims to be your chat at ${urlAt(0)}`);
   expect(opens).toEqual([]);
-  // The terminal must also find its account when the link names a reachable balancer, so that it connects without the gateway.
+  // Replace the balancer address in the link with a reachable one. The terminal then bypasses the gateway, and must still find its account.
   expect((await bob.chat(link.replace(/at=[^/]+/, /at=[^/]+/.exec(await invite('cy'))?.[0] ?? ''))).nick).toBe('bob');
 });
 

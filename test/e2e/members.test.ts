@@ -42,7 +42,8 @@ test('a cluster grows from three servers to five, shrinks to three and replaces 
   for (const id of [1, 2]) expect(await cluster.ended(`server ${id}`)).toBe(EXIT.removed);
   await cluster.signal('server 3', 'SIGKILL');
   expect(await refusal('replace', '3', at(2))).toMatch(/^1 .*the server id 2 was used before; choose 6/);
-  // Four servers are configured, but only three are members, so two running servers are still a majority.
+  // This replacement stays unfinished, because the new server 6 does not run. The configuration then lists four servers, but only three of
+  // them are members, so the two running servers must still be a majority.
   await members('replace', '3', at(6), '--timeout', '1');
   await cluster.until(({ leader, servers }) => leader !== 0 && servers.length === 4, 'the status shows a leader');
   await change([6], 'replace', '3', at(6));

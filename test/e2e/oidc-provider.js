@@ -7,7 +7,7 @@ const { createServer } = require('node:http');
 const { Provider } = require('oidc-provider');
 
 const [port, secret, ...redirectUris] = process.argv.slice(2);
-/** `forged`: claims that replace those in the ID token of a sign-in. */
+/** The provider's behaviour, which tests can change. `forged` holds claims that replace the real ones in the ID token of a sign-in. */
 const settings = { isDown: false, disabled: [], forged: {} };
 /** All tokens that were issued. */
 const tokens = [];
@@ -37,7 +37,7 @@ const provider = new Provider(`http://127.0.0.1:${port}`, {
 provider.use(async (context, next) => {
   await next();
   const { body } = context;
-  // The provider's pages would load a font from the internet.
+  // Remove the font import from the provider's pages, so that the browser does not contact the internet.
   if (typeof body === 'string') context.body = body.replace(/@import url\(.*?\);/, '');
   if (!body?.id_token) return;
   const [head, payload, signature] = body.id_token.split('.');

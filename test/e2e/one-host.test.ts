@@ -174,7 +174,7 @@ async function expectAllGetsThrough(url: string, ca: () => Buffer, guesser: stri
 }
 
 testWith(['caddy'], 'the chat works through Caddy, and failed logins throttle only their own address', async () => {
-  // Without HTTP/3, as `freePorts` holds the UDP ports.
+  // Turn off Caddy's HTTP/3. It needs a UDP port, and `freePorts` has bound the UDP ports to reserve their numbers.
   const options = [
     'admin off',
     'skip_install_trust',
@@ -261,7 +261,7 @@ testWith(
     expect(await host.stop()).toBe(143);
     host = run();
     await host.says(/ready at/);
-    // A PROXY header may come before TLS.
+    // The gateway must accept a PROXY protocol header before the TLS handshake.
     const below = connectTcp(ports.tlsIrc, '127.0.0.1');
     await new Promise((resolve) => below.write('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n', resolve));
     const irc = ircAt({ socket: below });
@@ -321,7 +321,8 @@ test('synod members add needs --this-host to add servers to a single-host cluste
     'server 2,balancer 2,gateway',
     'server 3,balancer 3,gateway',
   ]);
-  // With several servers, each part gets its own process, so that a crash of the gateway cannot take a server down.
+  // Once the cluster has several servers, a reload gives the server, the balancer and the gateway a process each, so that a crash of the
+  // gateway cannot take the server down.
   host.child.kill('SIGHUP');
   await until('each part has a process of its own', () => children().length === 3);
 });

@@ -1,4 +1,6 @@
-/** The OpenAPI document against a real gateway: it has every field of every response, and a client generated from it works. */
+/**
+ * Tests the OpenAPI document against a real gateway: it must list every field of every response, and a client generated from it must work.
+ */
 import { execFile } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
@@ -148,7 +150,7 @@ testWith(['openapi-python-client'], 'a generated client posts, uploads and reads
   await run(generator, ['generate', ...options], { cwd: folder });
   await alice.command('/join builds');
   const token = await alice.add('bot', 'builder', 'builds');
-  // The generator's own Python has the packages that its clients need.
+  // Use the Python from the generator's virtual environment, because it has the packages that the generated client needs.
   const python = path.join(path.dirname(realpathSync(generator)), 'python3');
   const env = { ...process.env, PYTHONPATH: folder };
   const { stdout } = await run(python, [path.join(__dirname, 'generated-client.py'), url, token, 'builds'], { env });

@@ -1,4 +1,4 @@
-/** Messages typed into a window that is killed are posted by the next window, once and in order. */
+/** Tests that messages still unsent when a terminal chat window is killed are posted by the next window, once and in order. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -19,7 +19,7 @@ afterEach(async () => {
   rmSync(state, { recursive: true, force: true });
 });
 
-/** The state files of this kind. Each is named after the process of its window. */
+/** Lists the files of this kind in which terminal windows save their state. Each file is named after the window's process. */
 function outboxes(kind = 'outbox'): readonly string[] {
   return readdirSync(path.join(state, 'synod')).filter((file) => file.startsWith(kind) && file.endsWith('.json'));
 }
@@ -52,7 +52,7 @@ test('messages typed while no server runs survive a killed window, and are poste
   shell.write(`reset; ${open}`);
   await shell.until(/alice +\d+:\d\d\s+first\s+second\s+third/, true);
   expect(outboxes()).toHaveLength(1);
-  // The draft was restored too. Ctrl-U clears it, so that nothing is left to save.
+  // The unfinished text in the input line was restored too. Clear it with Ctrl-U, so that the window has nothing to save when it exits.
   await shell.until(/half a tho/, true);
   shell.write('\u0015/quit\r');
   await shell.until(/prompt\$\s*$/, false);

@@ -1,4 +1,4 @@
-/** The package as others get it: packed, and installed in a project of its own. */
+/** Packs Synod with npm and installs it in a separate project, so that tests see the package as its users do. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

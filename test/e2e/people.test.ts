@@ -23,7 +23,8 @@ beforeAll(async () => {
   cluster = await Cluster.create({ servers: 1, closed: true, limited: true });
   setAhead = cluster.fastClock(1);
   cluster.startAll();
-  // A refused link must not replace the key of the first admin, who has no account yet.
+  // Try a wrong invitation code before the first admin has an account. The failure must not replace this terminal's key, which the
+  // configuration names as the first admin's.
   expect(await attempt('chat', '--plain', '--join', 'AAAAAAAAAAAAAAAAAAAAAAAAAA')).toMatchObject({
     status: 1,
     stderr: expect.stringContaining('the link or code is wrong'),
@@ -150,7 +151,7 @@ test('account recovery restores access on the same device, and a copy of the old
   const fresh = cluster.client('bob', String(link), '--room', 'board', ...device('bob'));
   await fresh.joined('board');
   expect(await refusalOf(cluster.client('bob', ...device('copy')))).toMatchObject({ code: 'device-removed' });
-  // A wrong code leaves the new key in place.
+  // Joining with a wrong code must not replace the key that the device received in the recovery.
   await run('chat', '--join', 'WRONG234', '--room', 'board', ...device('bob'));
   const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
   expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann', '@bob'] });
@@ -283,7 +284,7 @@ test('a restore warns that removed people regain access, and revokes open invita
   await rex.end();
 });
 
-// This test passes a time from its own clock, so it must run before the test that moves the server's clock.
+// This test passes a timestamp from the real clock to the server, so it must run before the test that moves the server's clock forward.
 test('recovering a stolen admin account suspends an admin that the thief created, until "synod people confirm" lifts the suspension', async () => {
   const stolen = await newcomer('ada');
   await run('people', 'role', 'ada', 'admin');
@@ -313,7 +314,7 @@ test('after two weeks offline people keep their accounts, and a stolen device is
   await does(desk, `/devices unused ${(rows as { name: string }[])[0]?.name}`);
   await Promise.all([desk.end(), carol.end(), stolen.exited]);
 
-  // After a clock jump, the server may wait a few seconds before it expires anything.
+  // Move the clock forward in steps, because after a clock jump the server may wait a few seconds before it expires anything.
   let aheadMs = 15 * DAY_MS;
   await until('the link has run out', async () => {
     aheadMs += 30_000;
@@ -369,7 +370,7 @@ test("an admin who has lost all devices gets back in with a server's key", async
   expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });
   ann = cluster.client('ann', link, ...device('new laptop'));
   expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an admin');
-  // The configuration still names the lost device as the first admin.
+  // The lost device's key must be refused, although the configuration still names it as the first admin's key.
   const clientKey = ['--key', path.join(cluster.folder, 'keys/client.key')];
   expect(await attempt('people', 'list', ...clientKey)).toMatchObject({ status: 1, stdout: '' });
 });

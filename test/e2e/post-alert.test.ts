@@ -56,7 +56,7 @@ test('synod post --alert --wait exits with 0 once the alert is resolved; --urgen
   const called = ann.next(({ state }: Json) => state === 'waiting', 'a call');
   const waiting = fire('--urgent', '--wait');
   const { index } = await called;
-  // A repeated report joins the escalation that is already running.
+  // Firing the same alert again must not start a second escalation. It joins the one that is already running.
   expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
   await send({ type: 'resolve-alert', room: 'lobby', index });
   expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
@@ -89,7 +89,10 @@ test('no file keeps the words of a card after it is deleted, edited or expired, 
     url: `https://example.org/${word}`,
     fields: [{ name: 'a', value: word }],
   });
-  /** Three reports that update one card. The replies in its thread repeat only its title and labels. */
+  /**
+   * Three reports of one alert with rising severity, which all update the same card. Each update also adds a reply to the card's thread,
+   * which repeats only the card's title and labels.
+   */
   const reports = (room: string, word: string) =>
     ['info', 'warning', 'error'].map((severity) => ({
       type: 'alert',
@@ -140,7 +143,8 @@ test('no file keeps the words of a card after it is deleted, edited or expired, 
       return gone.flatMap(holders).length === 0;
     }).catch(() => expect(gone.map(holders)).toEqual([]));
   };
-  // An alert keeps its key while it fires, so that its monitor can resolve it.
+  // The word `yexpired` cannot be erased yet: it is the key of an alert that still fires, and the monitor needs that key to resolve the
+  // alert.
   await erased(['xdeleted', 'yexpiredinfo', 'yexpiredwarning', 'yexpirederror', 'zedited', 'qerased']);
   await send({ type: 'alert', room: 'brief', alerts: [{ key: 'yexpired', state: 'resolved' }] });
   await erased(words);

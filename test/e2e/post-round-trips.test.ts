@@ -50,7 +50,8 @@ const postAsBob = (text: string, more = {}) =>
 test('synod post takes two round trips, and does not wait for the reply to closing its session', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
-  // Disable long timers, so that no timeout could end a wait for a third round trip, which the gate never allows.
+  // The test lets only two round trips through. Disable long timers, so that a command that needs a third one hangs and fails the test,
+  // instead of continuing after a timeout.
   const { after } = thisMachine.timers;
   jest.spyOn(thisMachine.timers, 'after').mockImplementation((ms, act) => (ms > 1000 ? () => {} : after(ms, act)));
   await Promise.all([postAsBob('hello'), mockGate.pass('hello', 'login')]);

@@ -12,7 +12,7 @@ import { ROOT } from '../../src/lib/version';
 const SCRIPT = readFileSync(path.join(ROOT, 'ops/probe.js'), 'utf8');
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-probe-'));
 const children: ChildProcess[] = [];
-/** Reserves a port number against other tests, while the probes use the same number on other addresses. */
+/** Listens on 127.0.0.1 only to keep other tests from taking the port number. The probes use that number on other loopback addresses. */
 const other = createServer();
 let port = 0;
 

@@ -131,7 +131,7 @@ testWith(
       expect.stringContaining('UNREGISTER'),
     );
 
-    // The other notification links to its message, and closes when that is read.
+    // The remaining notification must link to its message, and must close once the user has read that message.
     const place = await worker.evaluate('registration.getNotifications().then(([{ data }]) => data.link)');
     expect(place).toBe(`synod://lobby/${ann.transcript().at(-1)?.position}`);
     page = await context.newPage();
@@ -143,7 +143,8 @@ testWith(
     await push(bodies[0] as Buffer);
     await comesSilently('Nothing new: undefined');
 
-    // An open web app shows the notification itself. The push that follows when the user leaves the app must be silent.
+    // While the web app is open, it shows the notification itself. When the user then leaves the app, a push for the same message follows,
+    // and must not alert the user a second time.
     ann.write(JSON.stringify({ type: 'post', room: '@bob', text: 'psst' }));
     await has('notified', [first, second, 'ann: psst']);
     await has(ON_SCREEN, ['psst']);

@@ -1,4 +1,6 @@
-/** Tests that a supervisor restarts a process after an abort or excess memory use, but never so that it starts an empty chat. */
+/**
+ * Tests that a supervisor restarts a process that aborted or used too much memory, and that a restart never bootstraps a new, empty chat.
+ */
 
 import { renameSync } from 'node:fs';
 import path from 'node:path';

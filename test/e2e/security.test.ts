@@ -131,7 +131,7 @@ test('a server whose key was replaced logs that it needs a restart, and rejoins 
   await cluster.signal('server 1', 'SIGTERM');
   cluster.startServer(1);
   await cluster.untilEqual();
-  // A server whose key is not on the list does not start.
+  // A server must refuse to start if its key differs from the one that public.json lists for it.
   await cluster.signal('server 1', 'SIGTERM');
   copyFileSync(path.join(keys, 'server-2.key'), path.join(keys, 'server-1.key'));
   const { status, stderr } = await synod(['server', '--config', cluster.config, '--id', '1']);
@@ -224,7 +224,7 @@ test('a server that starts during a change of its key waits for the new list of 
   const list = readFileSync(publicKeysFile(config), 'utf8');
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'server-2'])).status).toBe(0);
   const changed = readFileSync(publicKeysFile(config), 'utf8');
-  // Recreate the state between the two file writes of a key change.
+  // `synod keygen` writes the new key file first, and public.json second. Recreate the state between these two writes.
   writeFileSync(publicKeysFile(config), list);
   writeFileSync(changeLock(config), '1');
   cluster.startAll();

@@ -106,7 +106,7 @@ testWith(
 testWith(['apprise'], 'apprise posts exactly once although the leader is killed', async () => {
   const gate = await openGate();
   const { leader } = await cluster.untilServing();
-  // On a busy machine, the sender's default timeout of 4 s may be too short.
+  // `rto=60` raises Apprise's read timeout, because its default of 4 s may be too short on a busy machine.
   const address = `mmost://${gate.host}${(await addWebhook('backup')).replace('/hooks', '')}?rto=60`;
   const apprise = run('apprise', ['--title', 'Backup failed', '--body', '2 <warnings> & 1 error', address]);
   await Promise.race([apprise, until('apprise sends', () => gate.waiting.length > 0)]);
@@ -213,7 +213,7 @@ async function textsOf(nick: string): Promise<string[]> {
   return alice.transcript().flatMap((message) => (message.nick === nick ? [message.text] : []));
 }
 
-/** A port that keeps connections waiting until it opens, so that their requests reach the gateway at a chosen moment. */
+/** Starts a TCP proxy for the gateway that holds all connections until `open` is called, so that a test decides when requests arrive. */
 async function openGate(): Promise<{ host: string; waiting: readonly Socket[]; open(): void }> {
   const waiting: Socket[] = [];
   const pass = (socket: Socket) => pipeline(socket, connect(port, '127.0.0.1'), socket, () => {});

@@ -337,7 +337,8 @@ testSignIn("a photo needs a login, and the chat's name and icon reach the tab an
   expect(await page.title()).toMatch(/– Example Team$/);
   await inspect(page, 'branding');
   const stranger = await visit(second);
-  // The gateway waits only briefly for the chat's name, so a busy machine may need a reload.
+  // When the gateway serves the page, it waits only briefly for the servers to tell it the chat's name. On a busy machine the title may
+  // therefore lack the name, so reload until it appears.
   while ((await stranger.title()) !== 'Example Team') await stranger.reload();
   await sees(stranger, 'Example Team', 'main');
   expect(await sizeOf(stranger, 'icon.svg')).toEqual([512, 512]);

@@ -1,4 +1,7 @@
-/** Tests a client that stops reading for a minute under heavy traffic. It may cost only its queue's memory, and must miss nothing. */
+/**
+ * Tests a client that stops reading for a minute under heavy traffic. The cluster's memory may grow only by that client's bounded queue,
+ * and the client must receive every message afterwards.
+ */
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,15 +12,15 @@ import { TIMES } from '../support/seeds';
 
 jest.setTimeout(240_000);
 
-/** One server is enough, as only one has a queue for the client, and more would only slow the test. `npm run search` uses three. */
+/** One server is enough, because only the client's own server queues messages for it. Longer test runs (`npm run search`) use three. */
 const SERVERS = TIMES > 1 ? 3 : 1;
-/** 120 megabytes in total, which is far more than all queues on the way may hold. */
+/** The posts add up to 120 megabytes, far more than all queues between the server and the client may hold. */
 const POSTS = 30_000;
 const TEXT_BYTES = 4_000;
-/** How long the client stays frozen. Occasional posts fill the time after the bulk posts. */
+/** How long the client stays frozen. After the bulk of the posts is sent, occasional posts continue until this time is over. */
 const SILENT_MS = 60_000;
 const BETWEEN_MS = 100;
-/** Allowed memory growth of a process over the same load without a frozen client. Leaves room for garbage. */
+/** How much more memory a process may use with a frozen client than under the same load without one. Allows for uncollected garbage. */
 const MAX_MORE_MB = 80;
 
 let cluster: Cluster | undefined;

@@ -61,7 +61,8 @@ test('the log is truncated after snapshots, and a restart continues from there',
   await client.joined();
   await say(client, MESSAGES);
   await running.untilEqual();
-  // Snapshots are written in the background, and the truncation after the second one is stored only with the next round.
+  // A server truncates its log after its second snapshot. Wait for that snapshot, which is written in the background. Then post one more
+  // message, because the truncation reaches the disk only with the next round.
   const snapshotsOf = (id: number) =>
     readdirSync(`${running.folder}/server-${id}/snapshots`).filter((name) => /^\d/.test(name));
   await running.until(() => running.serverIds.every((id) => snapshotsOf(id).length >= 2), 'two snapshots everywhere');

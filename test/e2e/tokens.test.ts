@@ -1,4 +1,6 @@
-/** Tests token logins (ADR 97): what an attacker at the chat's former address can obtain, and what works together with 0.5.0. */
+/**
+ * Tests token logins (ADR 97): what an attacker who controls the chat's former address can obtain, and compatibility with release 0.5.0.
+ */
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
 import { hashOfCode } from '../../src/chat/values/codes';
@@ -13,7 +15,7 @@ let cluster: Cluster;
 let port: number;
 let stranger: WebSocketServer | undefined;
 let oldBin: string;
-/** Offsets from `port`, which is the port of the chat's URL. */
+/** Port offsets, added to the port of the chat's URL: the attacker's server, and a port where nothing listens. */
 const STRANGER = 1;
 const CLOSED = 2;
 
@@ -74,7 +76,8 @@ test('a token that was never used works before and after an upgrade, whichever r
   const relayed = onlyAt(await addBot('relayed', oldBin), port);
   expect([(await post(direct)).status, await statusOverHttp(http)]).toEqual([0, 200]);
   expect((await post(onlyAt(direct, port))).status).toBe(0);
-  // The one exception: a 0.5.0 server needs the token's secret, which a client never sends through a gateway.
+  // One combination fails: an unused token, sent through a gateway to a 0.5.0 server. That server needs the token's secret, and a client
+  // never sends the secret through a gateway.
   expect((await post(relayed)).stderr).toContain('use it once with the HTTP API');
 
   await serve(BIN, oldBin);

@@ -55,7 +55,8 @@ testWith(
     // Take snapshots often, because both versions must write byte-identical ones.
     cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
     const release = installRelease(cluster.folder);
-    // If this build has the same protocol version as the release, a copy with a higher number stands in to test the version switch.
+    // The test needs a build with a higher protocol version than the previous release. If this build has the same version, use a copy of it
+    // with a higher number.
     const next = PROTOCOL_VERSION > release.protocol ? BIN : installNextVersion(cluster.folder);
     cluster.bin = release.bin;
     cluster.startAll();
@@ -85,7 +86,7 @@ testWith(
     await restart(1, next);
     await restart(2, next);
     expect(await version()).toBe(release.protocol);
-    // A wiped old server fetches all data from upgraded ones, and must be able to read what they wrote.
+    // Wipe server 3 and restart it with the previous release. It must be able to read all data that it fetches from the upgraded servers.
     await restart(3, release.bin, true);
     // Restarting server 3 has moved the admin's session to an upgraded server, which must refuse the new command too.
     await expectNewCommandRefused();
@@ -121,7 +122,7 @@ testWith(
     await cluster.untilEqual();
     expect([...cluster.logs.values()].join()).not.toMatch(/different history|damaged|PUB of server/);
 
-    // Once the new version is active, the previous release refuses the data.
+    // Once the cluster has switched to the new protocol version, the previous release must refuse to open a server's data.
     for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
     cluster.bin = release.bin;
     cluster.startServer(1);

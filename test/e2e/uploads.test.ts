@@ -49,7 +49,7 @@ test('a file sent while the leader is killed is restored to a wiped server, expo
   await ann.sees([`the ${WORD}`]);
   expect(ann.transcript()).toMatchObject([{ file: { name: 'dump.bin', bytes: content.length } }]);
 
-  // Now each of the other two servers has a client.
+  // Connect a second client, so that both surviving servers have one. The next client then goes to the restarted server.
   const bob = cluster.client('bob');
   await bob.joined();
   // Unless somebody searches, the index is updated only every 256 events.
@@ -63,7 +63,8 @@ test('a file sent while the leader is killed is restored to a wiped server, expo
     [1, 2, 3].every((id) => filesWith(path.join(dataOf(id)), WORD).some((one) => one.includes('search'))),
   );
   expect((await run('status')).stdout).toContain('files 1   11.4 MB of 10 GB');
-  // The gateway is assigned to the server that was wiped, and stays with it when the majority is lost.
+  // The balancer assigns the gateway to the server that was wiped. The gateway stays there when the other two servers are killed, so the
+  // download proves that the wiped server has fetched the file.
   await cluster.startGateway('--web-port', String(web));
   expect((await fetch(url, { method: 'HEAD' })).status).toBe(200);
   await cluster.signal(`server ${others[0]}`, 'SIGKILL');

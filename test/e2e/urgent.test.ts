@@ -1,4 +1,4 @@
-/** Real hosts, Chromium and a mail server: an urgent message arrives although the host that should send it fails. */
+/** Tests that an urgent message arrives even if the host that should send it fails. Uses real processes, Chromium and a mail server. */
 import path from 'node:path';
 import type { InvitedEvent } from '../../src/client/session/events';
 import { loadConfig } from '../../src/config/load';
@@ -45,7 +45,10 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
     cluster.start(`gateway ${host}`, ['gateway', ...own]);
     await cluster.untilLogged(`gateway ${host}`, /gateway is ready/);
   };
-  /** The processes that count as one host: a gateway, its balancer, and the server with its sessions. Only one gateway may be connected. */
+  /**
+   * Finds the processes that the test treats as one host: a gateway, its balancer, and the server that has the gateway's sessions. That
+   * server is recognised by its number of clients, so call this while only one gateway is connected.
+   */
   const partsOf = async (host: number) => {
     const { servers, leader } = await cluster.until(({ servers }) => servers.some(({ clients }) => clients > 1), 'it');
     const [{ id = 0 } = {}] = servers.filter(({ clients }) => clients > 1).sort((a, b) => b.clients - a.clients);
@@ -53,7 +56,7 @@ testWith(['chromium', 'openssl'], 'an urgent message arrives although its sendin
   };
   await cluster.until(({ balancers }) => balancers.every(({ phase }) => phase === 'serving'), 'both balancers serve');
 
-  // A balancer assigns its first client to the leader.
+  // This gateway gets its sessions on the leader, because a balancer assigns its first client there.
   await startGateway(1);
   await cluster.untilLogged('gateway 1', /sends the pushes/);
   const first = await partsOf(1);

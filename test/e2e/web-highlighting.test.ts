@@ -1,8 +1,8 @@
-/** The time limit of the web app's highlighter. */
+/** Tests the time limit for syntax highlighting in the web app. */
 
 import { invite, join, LAPTOP, say, sees, testPage, visit } from './browser';
 
-/** Stands in for a grammar that never finishes. */
+/** A replacement for the highlighter's worker script. It simulates a language grammar whose matching never finishes. */
 const ENDLESS = `addEventListener('message', ({ data }) => {
   if (!data.text.includes('endless')) return;
   postMessage('began');

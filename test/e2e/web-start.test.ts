@@ -37,21 +37,24 @@ function forward(change = (page: string) => page): RequestListener {
 
 /**
  * Sets up a user who has used the web app before and has closed the tab. The test controls the proxy in front of the gateway.
- * @param unsent a last message that did not reach the gateway. With one, the next start resumes the session
+ * @param unsent the text of a last message that never reached the gateway. If it is given, the web app resumes its old session on the next
+ * start
  */
 async function returningUser(unsent?: string) {
   const proxy = { onRequest: forward(), gate: new Gate() };
   proxy.gate.open();
   const server = createServer((request, response) => proxy.onRequest(request, response));
   const sockets = new WebSocketServer({ server }).on('connection', (near, { url }) => {
-    // Ignore the extra connection that a waiting client opens. On a slow machine it would switch to that, and need more round trips.
+    // A client that waits long for an answer opens a second connection. Ignore that connection, because on a slow machine the client would
+    // switch to it, which would add round trips to the count.
     if (!url?.endsWith('first=hello')) return void near.on('error', () => {});
     const { gate } = proxy;
     const far = new WebSocket(`ws://127.0.0.1:${ports.web}${url}`, 'synod').on('error', () => {});
     near.on('message', (line) => gate.onSent(framesOf(line), () => far.send(String(line))));
     far.on('message', (line) => {
       gate.onReceived(framesOf(line));
-      // A socket that was opened before the gate was replaced is dead, as after the device has slept.
+      // When the test replaces `proxy.gate`, sockets opened earlier stop receiving. This simulates connections that died while the device
+      // slept.
       if (gate === proxy.gate) near.send(String(line));
     });
     near.on('error', () => {}).on('close', () => far.terminate());
@@ -76,12 +79,13 @@ async function returningUser(unsent?: string) {
     await say(page, unsent);
     await sees(page, unsent);
     outboxes = await page.evaluate(`Object.fromEntries(${OUTBOXES}.map((key) => [key, localStorage[key]]))`);
-    // The session will replay this message, which the offline copy has too.
+    // The web app will have this message twice: in its offline copy, and replayed by the resumed session.
     await post(`after ${unsent}`);
     await sees(page, `after ${unsent}`);
   }
   await page.goto(`${url}version`);
-  // Whether a closing tab saves its session once more depends on whether a read marker is in flight. So reset the storage to a known state.
+  // A closing tab may or may not save its session once more, depending on whether a read marker is in flight. To make the test
+  // deterministic, reset the saved outboxes in localStorage.
   await page.evaluate(`for (const key of ${OUTBOXES}) delete localStorage[key]`);
   await page.evaluate(`void Object.assign(localStorage, ${JSON.stringify(outboxes)})`);
   await page.goto('about:blank');
@@ -242,7 +246,7 @@ testPage(
     proxy.onRequest = (_, response) => void waiting.push(response);
     await start('#join=secret&nick=carol');
     await sees(page, 'Join', 'button');
-    // The delay is longer than the service worker waits for the network on a reload.
+    // Answer after 3.3 s, which is longer than the service worker waits for the network on a reload.
     proxy.onRequest = (_, response) => void setTimeout(askToLogIn, 3300, response);
     for (const response of waiting) askToLogIn(response);
     await sees(page, 'Company login', 'body');

@@ -33,7 +33,7 @@ const testPage = sharedCluster({}, async () => {
 const isAtEnd = (page: Page) =>
   until('the end', () => page.evaluate(`${LIST}.scrollHeight - ${LIST}.scrollTop - ${LIST}.clientHeight < 8`));
 
-/** The list ignores a scroll in the frame in which it is resized, so this tries again. */
+/** Scrolls the message list up. Retries, because the list ignores a scroll that happens in the same animation frame as a resize. */
 async function scrollUp(page: Page, pixels: number): Promise<void> {
   await until('the list is scrolled up', async () => {
     await page.evaluate(`${LIST}.scrollTop = ${LIST}.scrollHeight - ${LIST}.clientHeight - ${pixels}`);
@@ -56,7 +56,7 @@ testPage(
     await page.locator('.upload').waitFor({ state: 'detached' });
     await isAtEnd(page);
 
-    // A row grows without a render, as when a picture loads.
+    // Make the last row taller without a re-render, as happens when a picture loads. The list must stay scrolled to its end.
     await page.evaluate(`${LIST}.querySelector('.row:last-child').style.height = '200px'`);
     await isAtEnd(page);
     await scrollUp(page, 100);
@@ -135,7 +135,7 @@ testPage(
     await page.keyboard.press('Escape');
     await hasFocus(page, '.sidebar .foot button');
 
-    // A smaller window hides the room behind the panel.
+    // In a smaller window, the side panel covers the room, so the focus must move from the room's input field to the panel.
     await page.focus('.room textarea');
     await page.setViewportSize({ width: 800, height: 600 });
     await hasFocus(page, '.panel h2');
@@ -176,7 +176,7 @@ testPage('a chosen theme applies to all tabs, and after a reload before the web 
 });
 
 testPage('times follow the locale, and labels such as Today change overnight without any event', async () => {
-  // In this zone it is about noon, so that the test never runs across midnight.
+  // Choose a time zone in which it is now about noon, so that the test never runs across midnight.
   const east = 12 - new Date().getUTCHours();
   const timezoneId = `Etc/GMT${east > 0 ? '-' : '+'}${Math.abs(east)}`;
   const net = await network();
@@ -201,7 +201,8 @@ testPage('times follow the locale, and labels such as Today change overnight wit
   await press(other, /^Inbox/);
   await sees(other, /Today, /, '.inbox .where');
 
-  // Cut the network, because a clock jump makes the web app reconnect, and the responses would redraw everything anyway.
+  // Cut the network first. Otherwise the clock jump would make the web app reconnect and redraw everything, which would hide whether the
+  // app updates the displayed times by itself.
   net.set('down');
   await page.clock.setFixedTime(Date.now() + DAY_MS - 3_600_000);
   for (const where of ['.room .day > h2', '.thread .day > h2', '.room .message']) await sees(page, /^Yesterday/, where);

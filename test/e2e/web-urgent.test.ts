@@ -5,12 +5,18 @@ import { synod } from '../support/harness/cluster';
 import { until } from '../support/harness/until';
 import { cluster, enter, inspect, invite, openSettings, PHONE, press, say, sees, testPage } from './browser';
 
-/** A script that lists the notifications on screen. It takes the same lock as a tab does. */
+/**
+ * A script that lists the notifications on screen. Like the web app, it holds `SHOWING_LOCK` meanwhile, because Chromium loses track of a
+ * notification that is shown while the notifications are being listed.
+ */
 const TITLES = `navigator.locks.request('${SHOWING_LOCK}', () => registration.getNotifications())
   .then((all) => all.map(({ title, actions }) => [title, actions[0]?.title]), () => 'stolen')`;
 const COUNT_BEEPS =
   'self.beeps = 0; OscillatorNode.prototype.start = new Proxy(OscillatorNode.prototype.start, { apply: (...all) => (Reflect.apply(...all), self.beeps++) }); 0';
-/** A script that presses a notification's Acknowledge button. A simulated press may not open a window, so the test opens it. */
+/**
+ * A script that presses a notification's Acknowledge button. The browser does not let a simulated press open a window, so the script only
+ * records the URL, and the test opens it.
+ */
 const PRESS_ACKNOWLEDGE = `registration.getNotifications().then(([notification]) => {
   clients.openWindow = (url) => (self.opened = url);
   NotificationEvent.prototype.waitUntil = () => {};

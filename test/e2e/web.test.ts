@@ -115,7 +115,7 @@ testPage(
       ]).toEqual([1, 0]);
       cluster.startServer(leader);
       await Promise.all([host.close(), device.close(), cluster.untilEqual()]);
-      // The invitee of a member may invite only once an admin allows it.
+      // A user who was invited by an ordinary member can invite others only after an admin has allowed it.
       expect(await synod(['people', 'invitations', nick, '1', '--config', cluster.config])).toMatchObject({
         status: 0,
       });
@@ -174,7 +174,7 @@ testPage('an invitation link works once unless revoked, and a removed device is 
   );
   const single = await invite('bob');
   const unused = await invite('tom');
-  // A mail scanner opens the link, but clicks nothing.
+  // Simulate a mail scanner, which opens the invitation link but clicks nothing. That must not use up the link.
   const filter = await visit(single);
   await sees(filter, 'Join as bob', 'main');
   const loaded = await filter.evaluate<string[]>(
@@ -253,7 +253,8 @@ testPage('no message is lost to a dead network, closed tabs or full browser stor
   const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
   for (const text of all) await sees(three, text, '.message');
 
-  // Wait until no outbox is stored. The web app would delete a leftover one, and so find room in the storage that is meant to be full.
+  // The next step fills localStorage completely. First wait until no outbox is stored there, because the web app would later delete a
+  // leftover outbox and so free some space.
   await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
 
   // Clear the storage before filling it. Otherwise the web app would make room by deleting the offline copy that it can no longer update.
@@ -450,7 +451,8 @@ testPage(
     cluster.startServer(leader);
     await backUp();
     await until('the secret is in no file of a server', () => withSecret().length === 0);
-    // The backup keeps its earlier restore point for a day, but the new one must not depend on a file with the secret.
+    // The backup keeps its earlier restore point, which has the erased text, for a day. But no file that the new restore point needs may
+    // contain that text.
     const { file, segments } = await withBackup(backup, 'read', (latest) => latest.load());
     const needed = [file, ...segments].map(({ name }) => path.join(backup, name));
     expect(filesWith(backup, SECRET).filter((one) => needed.includes(one))).toEqual([]);
@@ -539,7 +541,7 @@ testPage(
     await sees(page, 'number 520.', '.highlighted');
     await page.press('.to-end', 'Enter');
     await sees(page, 'number 600.', '.messages:focus');
-    // Slow scrolling must get away from the bottom, even if the messages are redrawn after each step.
+    // Scrolling up a few pixels at a time must leave the end of the list, even if the messages are redrawn after each step.
     await until('the end is left', async () => {
       await page.evaluate(`{
         document.querySelector('.messages').scrollTop -= 3;
@@ -628,7 +630,8 @@ testPage(
     await message(page, '語').waitFor();
     expect([await shown(page), await heightOfInput()]).toEqual(['日本語', oneLine]);
 
-    // The paste event of a picture has no data. The picture is noise on a transparent background, too large for a PNG preview.
+    // Paste a picture with an empty paste event, so that the web app has to read the clipboard itself. The picture is random noise on a
+    // transparent background. It is too large for a PNG preview, so the preview must get a white background.
     await page.evaluate(`{
       const context = new OffscreenCanvas(400, 400).getContext('2d'), noise = context.createImageData(200, 200);
       noise.data.forEach((_, at) => (noise.data[at] = at % 4 === 3 ? 255 : 256 * Math.abs(Math.sin(at) * 1e4 % 1)));
@@ -840,14 +843,14 @@ testPage(
     await inspect(lost, 'missing-room');
     await press(lost, '@ann');
     await sees(lost, '@ann', 'h1');
-    // Any website could link here, so opening such a link must not create a room.
+    // Any website could link to the chat with an arbitrary room name, so opening a link to an unknown room must not create that room.
     await lost.goto('about:blank');
     await lost.goto(`http://127.0.0.1:${ports.web}/#room=trap`);
     await sees(lost, '#lobby', 'h1');
     await say(lost, '/join plans');
     await lost.getByRole('button', { name: 'Create the public room' }).click();
     await sees(lost, '#plans', 'h1');
-    // The page shows the room before the servers have created it.
+    // The web app shows a new room before the servers have created it. So wait for the member list, which comes from the servers.
     await lost.locator('header .members').waitFor();
     expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby' }, { name: 'plans' }] });
 
@@ -909,7 +912,7 @@ testPage(
       { name: 'wrong.txt', mimeType: 'text/plain', buffer: sound },
     ]);
     await press(page, 'Remove wrong.txt');
-    // A command is not used as a caption, so the attached files keep waiting.
+    // A slash command must not become the caption of the attached files. They stay attached, and are sent with the next ordinary message.
     await say(page, '/join lobby');
     await say(page, 'listen');
     await sees(page, 'logo.png');
@@ -1114,7 +1117,7 @@ testPage(
     await page.getByRole('button', { name: 'Section Rooms', expanded: false }).waitFor();
     expect(await shown(page, '.offer')).not.toContain('recovery code');
 
-    // Choosing Reply keeps an unfinished edit in that thread.
+    // Choosing Reply while a message of the same thread is being edited must not discard the edit.
     for (const action of ['Reply', 'Edit', 'Reply']) {
       await openMenu(message(page, 'plan').first());
       await press(page.locator('.menu'), action);

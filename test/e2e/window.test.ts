@@ -6,7 +6,7 @@ jest.setTimeout(240_000);
 
 /** Messages posted before the window opens. Paging back must show them all. */
 const EARLIER = 10_000;
-/** Tolerances for the reported outage: the heartbeat interval, and rounding to hundredths of a second. */
+/** The outage that the window reports may be off by one heartbeat interval, and by the rounding to hundredths of a second. */
 const BEAT_MS = 250;
 const ROUNDING_MS = 10;
 const PAGE_UP = '\u001b[5~';
@@ -82,7 +82,8 @@ test('the window reports a lost majority at once, and posts typed meanwhile are 
   const killed = running.serverIds.filter((id) => id !== left);
   for (const id of killed) await running.signal(`server ${id}`, 'SIGKILL');
   await Promise.all([alice, bob].map((window) => window.until(/Reconnecting\. Your messages will be sent\./)));
-  // Bob's server is gone. The remaining one cannot open his session, but still reports the cluster's status.
+  // Bob's server was killed. The only remaining server cannot open a session for him without a majority, but it still reports the cluster's
+  // status.
   for (const window of [alice, bob]) {
     window.write(F2);
     await window.until(/posting has stopped|(no majority|no server available) for \d+ s/);
@@ -113,7 +114,7 @@ test(`PgUp scrolls back through all ${EARLIER} earlier messages, and shows each 
   const seen = new Set<number>();
   await alice.until(new RegExp(`line ${EARLIER}\\.`));
   while (!seen.has(1)) {
-    // Wait until loading has finished, because the loaded messages replace this notice and the heading below it.
+    // Wait until the "loading earlier" notice has gone, because the rows at the top of the screen change when the messages arrive.
     await alice.until(/^(?!.*loading earlier)/s);
     const before = Math.min(...note(alice, seen));
     if (before === 1) break;

@@ -11,10 +11,12 @@ export interface SourceFile {
   readonly text: string;
 }
 
-/** What one part may import from another: everything, only types, or the listed files. A name that ends with a slash is a folder. */
+/**
+ * What one part of src/ may import from another: everything, only types, or the listed files. A name that ends with a slash is a folder.
+ */
 type Grant = 'all' | 'types' | readonly string[];
 
-/** The files of chat that define commands, texts and events, without the code that applies them. */
+/** The files in src/chat that define commands, texts and events. The state machine that applies them is not among these files. */
 const WHAT_IS_SAID: readonly string[] = [
   'values/',
   'api/',
@@ -26,10 +28,13 @@ const WHAT_IS_SAID: readonly string[] = [
 
 /** The parts of the client that also run in a browser. */
 const SHARED_CLIENT: readonly string[] = ['session/', 'commands/', 'text/'];
-/** A part that may import anything from another part may normally import all of its types too. These parts have no such exemption. */
+/**
+ * Normally, a part that may import some files of another part may also import types from all its other files. The parts listed here may
+ * not: their type imports are restricted like any other import.
+ */
 const TYPES_COUNT: readonly string[] = ['balancer', 'web'];
 
-/** The folders of src/, from the bottom. No import runs upward. */
+/** The top-level folders of src/, from the lowest layer to the highest. A folder must not import from a higher layer. */
 export const LAYERS: readonly string[] = [
   'lib',
   'paxos',
@@ -128,7 +133,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   client: FOR_CLIENTS,
   ui: { ...FOR_CLIENTS, client: SHARED_CLIENT },
   terminal: { ...FOR_CLIENTS, client: 'all', ui: 'all' },
-  // A gateway runs a client for each user. Its shared code knows neither IRC nor the web, and those two do not import each other.
+  // The gateway has code for IRC, code for the web, and code that both share. The shared code must import neither of the other two, and
+  // they must not import each other.
   'gateway/net': { lib: 'all', config: 'types' },
   'gateway/sessions': {
     lib: 'all',
@@ -351,7 +357,7 @@ interface Import {
   readonly typesOnly: boolean;
 }
 
-/** Several rules need the imports of a file, and parsing it is slow. */
+/** A cache of each file's imports, because several rules need them and parsing a file is slow. */
 const knownImports = new WeakMap<SourceFile, readonly Import[]>();
 
 function importsOfFile(file: SourceFile): readonly Import[] {
@@ -401,7 +407,10 @@ function target(file: SourceFile, from: string): string {
   return path.posix.join(path.posix.dirname(file.path), from);
 }
 
-/** Splits a path into its part and the rest. A subfolder counts as a separate part if it has its own rules. */
+/**
+ * Splits a path below src/ into the part (the folder that import rules apply to) and the path within it. A part is a top-level folder, or a
+ * subfolder that has its own rules.
+ */
 function partOf(name: string): readonly [string, string] {
   const names = name.split('/');
   const depth = names.slice(0, 2).join('/') in MAY_IMPORT ? 2 : 1;
@@ -453,7 +462,7 @@ export function cyclesAmong(files: readonly SourceFile[]): readonly string[] {
   return cyclesOf(importGraphOf(files));
 }
 
-/** The import cycles among sibling folders. The files next to those folders count as one more folder, such as `chat/*`. */
+/** The import cycles among sibling folders. The files directly in their parent folder are treated as one more sibling, such as `chat/*`. */
 export function folderCyclesAmong(files: readonly SourceFile[]): readonly string[] {
   const graph = new Map<string, readonly string[]>();
   for (const [importer, imports] of importGraphOf(files)) {

@@ -24,7 +24,10 @@ const BASIC_MESSAGES = [
   ...['challenge', 'welcome', 'refused', 'acks', 'failed', 'deliver', 'page', 'answer', 'error', 'state', 'slowed'],
 ];
 
-/** Each generated table: its document, the name in the comment before it, and a function from its present text to the correct one. */
+/**
+ * The generated tables in the documentation. Each entry has the document, the name in the marker comment above the table, and a function
+ * that takes the table's current text and returns the correct text.
+ */
 const GENERATED: readonly (readonly [string, string, (present: string) => string])[] = [
   ['reference/commands', 'slash commands', references.slashCommands],
   ['reference/commands', 'keys', references.keys],

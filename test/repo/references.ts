@@ -90,7 +90,7 @@ export function commonOptions(): string {
   return table(['option', 'meaning'], rows);
 }
 
-/** The operations that most programs need. The reference only names the others, which the OpenAPI document describes. */
+/** The HTTP API operations that the reference page describes in full. It only names the others, and leaves them to the OpenAPI document. */
 const MAIN_OPERATIONS = [
   ...['post', 'edit', 'delete', 'react', 'topic', 'join', 'acknowledge', 'set-group', 'alert'],
   ...['add-consumer', 'advance', 'lock', 'renew', 'unlock'],
@@ -160,7 +160,10 @@ export function limits(present: string): string {
     MAX_EXPORTS,
   };
 
-  /** Evaluates `NAME`, or `file/NAME` if several files have that constant. It must be a product of numbers and constants. */
+  /**
+   * Finds the value of a constant in the source code. `source` is `NAME`, or `file/NAME` if several files define that name. The constant's
+   * definition must be a product of numbers and other constants.
+   */
   function constant(source: string): number {
     const [name, file] = source.split('/').reverse();
     const declaration = new RegExp(`^(?:export )?const ${name} = ([\\w *]+);`, 'm');

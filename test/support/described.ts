@@ -4,7 +4,7 @@ import { KINDS, numberOfKind } from '../../src/chat/api/event-kinds';
 import { nameOrId, record, type Schema } from '../../src/lib/schema';
 import { WireRuns } from '../../src/protocol/wire/events';
 
-/** Records that several messages share. The document describes each once, under this name. */
+/** The record types that several protocol messages share, with their names. The protocol reference describes each only once. */
 const NAMED = new Map<Schema<unknown>, string>([
   [nameOrId, 'name or ID'],
   [WireRuns, 'events'],

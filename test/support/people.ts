@@ -42,7 +42,7 @@ export function sessionId(number: number, salted = number): SessionId {
 
 type Open = Extract<ClientRequest, { readonly type: 'open' }>;
 
-/** The progress of a client that opens its first session. */
+/** What a client reports having seen of the log when it opens its first session: nothing. */
 export const NOTHING_SEEN: Seen = { position: 0, epoch: '', settled: 0 };
 
 /** A person's request to open their default session. `fields` overrides parts of it. */
@@ -71,7 +71,7 @@ export function openRequest(
   };
 }
 
-/** The part of a query's context that says who asks. Without a device, the person has all their rights. */
+/** Returns the fields of a query's context that identify the caller. If no device is given, no device restrictions apply to the person. */
 export function sender(person: string, device = '') {
   return { person, actor: { person, device } };
 }

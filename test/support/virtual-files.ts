@@ -5,7 +5,9 @@
 import { type Random, randomInt } from '../../src/lib/prng';
 import { type Disk, type DiskFile, PAGE_BYTES } from '../../src/store/journal/disk';
 
-/** The disk writes whole sectors, and the kernel usually whole pages. */
+/**
+ * The unit in which a write can survive a power loss. A disk writes whole sectors, and the kernel usually writes pages of several sectors.
+ */
 export const SECTOR_BYTES = 512;
 const PAGE_SECTORS = 8;
 /** How many unsynced versions of a sector are tracked. Older writes count as durable. */
@@ -15,7 +17,10 @@ const ZEROS = Buffer.alloc(SECTOR_BYTES);
 /** The content before a write, which a power loss may bring back. */
 interface Earlier<What> {
   readonly what: What;
-  /** The number of the write that replaced this content; Infinity if its sync failed, because later syncs do not cover it. */
+  /**
+   * The sequence number of the write that replaced this content. It is Infinity if the sync of that write failed, because no later sync
+   * makes such a write durable.
+   */
   readonly until: number;
 }
 
@@ -25,7 +30,7 @@ export class VirtualFile {
   /** The earlier versions of each sector, oldest first. */
   private readonly earlier = new Map<number, readonly Earlier<Buffer>[]>();
   private earlierSizes: readonly Earlier<number>[] = [];
-  /** The offsets of the pages that a process cannot read, even if it writes them again. */
+  /** The offsets of the file's bad pages. Reading such a page fails, even after it has been overwritten. */
   badPages: readonly number[] = [];
 
   constructor(public size = 0) {}
@@ -62,7 +67,7 @@ export class VirtualFile {
     };
   }
 
-  /** After a failed sync the kernel marks the pages clean and never retries (Rebello et al., USENIX ATC 2020). */
+  /** Simulates a failed sync: the kernel marks the unsynced pages clean, and never writes them (Rebello et al., USENIX ATC 2020). */
   failSync(): void {
     const unknown = <What>({ what }: Earlier<What>) => ({ what, until: Number.POSITIVE_INFINITY });
     for (const [sector, versions] of this.earlier) this.earlier.set(sector, versions.map(unknown));
@@ -125,7 +130,7 @@ export class VirtualFile {
   }
 }
 
-/** The versions that a power loss may bring back although all writes up to this number were synced. */
+/** Returns the earlier versions that a power loss could still bring back after a sync of all writes up to the number `through`. */
 function notSynced<What>(versions: readonly Earlier<What>[], through: number): readonly Earlier<What>[] {
   return versions.slice(versions.findLastIndex(({ until }) => until <= through) + 1);
 }
@@ -141,7 +146,7 @@ interface Renaming {
   readonly unsynced: readonly string[];
 }
 
-/** A copy of a folder, by paths. */
+/** A copy of a folder's contents, keyed by path. */
 export interface FolderCopy {
   readonly files: ReadonlyMap<string, VirtualFile>;
   readonly folders: ReadonlySet<string>;
@@ -273,7 +278,7 @@ export interface DiskCall<Result> {
   /** The file or folder. */
   readonly path: string;
   readonly run: () => Result;
-  /** Executes the call partly or not at all, because it fails or its process is killed. */
+  /** Simulates an interrupted call, which takes effect partly or not at all, because it fails or its process is killed. */
   readonly breakOff: (random: Random, why: 'killed' | 'failed') => void;
 }
 

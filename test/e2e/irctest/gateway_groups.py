@@ -1,31 +1,31 @@
-"""pytest plugin (-p gateway_groups): runs of irctest only what GATEWAY_GROUP (must, should, ops; several with commas) says Synod's IRC
-gateway ought to pass.
+"""A pytest plugin (-p gateway_groups) that selects the tests of irctest that Synod's IRC gateway should pass. GATEWAY_GROUP names the groups
+to run, separated by commas: must, should, ops.
 
-Patterns are matched against `file::test`, the first that fits counts; what is implementation-specific, deprecated or strict
-is never taken. GATEWAY_GROUP=list prints how many there are of each group.
+A test belongs to the group of the first pattern that matches its `file::test` name. Tests that irctest marks as implementation-specific,
+deprecated or strict never run. GATEWAY_GROUP=list prints the number of tests in each group.
 """
 import collections, fnmatch, os
 
 GROUPS = [
-    # ---- Not its job: Synod has no keys and no bans for rooms, and does not keep who was there.
+    # ---- Out of scope: Synod's rooms have no passwords and no bans, and Synod keeps no record of past users (WHOWAS).
     ('must', 'chmodes/modeis*'),
     ('ops', 'chmodes/operator*'), ('no', 'chmodes/*'), ('no', 'channel_*'), ('no', 'statusmsg*'), ('no', 'wallops*'), ('no', 'kill*'), ('no', 'whowas*'),
     ('no', 'metadata*'), ('no', 'redact*'), ('no', 'znc_*'), ('no', 'umodes/*'), ('no', 'account_registration*'), ('no', 'bot_mode*'),
     ('no', 'join*Key*'), ('no', 'join*SingleKey*'), ('no', 'names*Secret'),
     ('no', 'list*FaketimeList*'), ('no', 'who.py*Oper*'), ('no', 'who.py*WhoInvisible*'), ('no', 'oper*'),
     ('no', 'sasl*Scram*'), ('no', 'sasl*NonAscii'), ('no', 'account_tag*Invite'), ('no', 'links*ServicesLinks*'), ('no', 'lusers*Invisible*'),
-    # ---- Synod has no voice, and only moderators set the topic.
+    # ---- Synod has no "voice" channel mode (+v), and only moderators may set the topic.
     ('no', 'multi_prefix*testMultiPrefix'), ('no', 'topic*TopicMode'),
     # ---- ops: what moderators of a room can do
     ('ops', 'kick*'), ('ops', 'names*testNames2812'), ('ops', 'names*testNamesModern'), ('ops', 'names*Multiple*'), ('ops', 'invite*'),
     ('ops', 'topic*Privileges'), ('ops', 'who.py*testWhoChan'), ('ops', 'who.py*testWhoMultiChan'),
-    # ---- must: what every client that was recorded sends or rests on
+    # ---- must: the commands that the real IRC clients whose traffic we recorded send or depend on
     ('must', 'cap*'), ('must', 'connection_registration*'), ('must', 'isupport*'), ('must', 'join*'), ('must', 'part*'), ('must', 'quit*'),
     ('must', 'messages*'), ('must', 'message_tags*'), ('must', 'echo_message*'), ('must', 'labeled_responses*'), ('must', 'names*'), ('must', 'topic*'),
     ('must', 'away*'), ('must', 'regressions*'), ('must', 'pingpong*'), ('must', 'utf8*'), ('must', 'buffering*'), ('must', 'list*testListEmpty'),
     ('must', 'list*testListOne'), ('must', 'list*testListNonexistent'), ('must', 'who.py*'), ('must', 'whois*'), ('must', 'multi_prefix*'), ('must', 'sasl*'),
     ('must', 'extended_join*'), ('must', 'account_tag*'), ('must', 'websocket*'),
-    # ---- should: what makes it better than a plain server, and courtesies
+    # ---- should: extensions beyond a basic IRC server, and optional informational commands
     ('should', 'chathistory*'), ('should', 'read_marker*'), ('should', 'monitor*'), ('should', 'multiline*'), ('should', 'list*'),
     ('should', 'lusers*'), ('should', 'help*'), ('should', 'info*'), ('should', 'links*'), ('should', 'time*'), ('should', 'setname*'),
 ]

@@ -1,5 +1,5 @@
-"""All that the controller for irctest uses of Synod's code and command line. It imports nothing of irctest, so that
-test/e2e/irctest.test.ts can run it.
+"""The part of our irctest controller that uses Synod's code and command line. It does not import irctest, so that
+test/e2e/irctest.test.ts can run it where irctest is not installed.
 """
 from concurrent.futures import ThreadPoolExecutor, wait
 import json
@@ -17,7 +17,7 @@ SERVERS = int(os.environ.get("GATEWAY_SERVERS", "1"))
 STORAGE = os.environ.get("GATEWAY_STORAGE", "memory")
 BIN = ["node", str(SYNOD / "src" / "bin.js")]
 
-# Makes a person whose only device is a password that the test has chosen. Synod itself only makes random ones.
+# A Node script that creates an account with an IRC password that the test has chosen. Synod itself generates only random passwords.
 REGISTER = """
 const [synod, keys, nick, password] = process.argv.slice(1);
 const secret = require(synod + '/dist/config/keys/gateway-secret').readGatewaySecret(keys + '/gateway.secret');
@@ -75,11 +75,11 @@ class Cluster:
         self.config.write_text(json.dumps(config))
         for part in [["balancer"], *(["server", "--id", str(i + 1)] for i in range(SERVERS))]:
             self.processes.append(self.run([*part, "--config", str(self.config)]))
-        # Waits until the cluster serves, so that no test has to.
+        # Registering an account waits until the cluster serves clients, so that no test has to wait for that.
         self.register("first", "first")
 
     def gateway(self, host: str, port: int, tls: Optional[Tuple[Path, Path]], web_port: Optional[int]) -> subprocess.Popen:
-        """Starts a gateway, which the caller has to end. `tls`: certificate and key. Raises what kept the cluster from starting."""
+        """Starts a gateway, which the caller must stop. `tls` is a certificate and its key. Raises an error if the cluster did not start."""
         self.started.result()
         # Some tests want the server to call itself My.Little.Server.
         command = ["gateway", "--name", "My.Little.Server", "--config", str(self.config), "--host", host, "--port", str(port)]

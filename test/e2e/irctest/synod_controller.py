@@ -1,8 +1,8 @@
-"""Runs irctest, the test suite that IRC servers share, on the gateway of Synod (`synod gateway`). docs/how-to/test.md has the commands.
+"""Runs irctest, a conformance suite for IRC servers, against Synod's gateway (`synod gateway`). docs/how-to/test.md has the commands.
 
-Each test gets a cluster with an empty log, because nicks belong to people: in an old log the `foo` of the test before would refuse the
-next one. The cluster is started while the test before runs (GATEWAY_SPARE=0: not). It has GATEWAY_SERVERS servers (1), which keep their data
-in memory (GATEWAY_STORAGE=disk: on disk). GATEWAY_SHARED=1 takes one cluster for all tests, and a new gateway for each: that is faster.
+Each test gets a new, empty cluster, because tests reuse nicks such as `foo`, and a nick stays reserved for the account that first took it.
+The next cluster starts while the previous test runs, unless GATEWAY_SPARE=0. It has GATEWAY_SERVERS servers (default 1), which keep their
+data in memory, or on disk with GATEWAY_STORAGE=disk. GATEWAY_SHARED=1 is faster: all tests share one cluster, and each gets a new gateway.
 """
 import atexit
 import os
@@ -20,7 +20,8 @@ class SynodController(BaseServerController, DirectoryBasedController):
     software_name = "Synod"
     supported_sasl_mechanisms: Set[str] = {"PLAIN"}
     supports_sts = False
-    # What one client says reaches another after a round of the log: the PONG of the other one does not wait for it.
+    # How long irctest waits for one client's message to reach another. Its usual PING and PONG are not enough, because a message must first
+    # be committed to the log, and the gateway answers the receiver's PING without waiting for that.
     sync_sleep_time = float(os.environ.get("GATEWAY_SYNC", "0.1"))
 
     # What the gateway must offer: a test that finds one of these missing fails instead of being skipped.
@@ -72,7 +73,7 @@ class SynodController(BaseServerController, DirectoryBasedController):
         self.cluster.register(username, password or "")
 
     def wait_for_services(self) -> None:
-        """The gateway is all there is."""
+        """Does nothing, because Synod has no separate IRC services (such as NickServ) to wait for."""
 
     def kill(self) -> None:
         super().kill()

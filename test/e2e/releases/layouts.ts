@@ -1,4 +1,7 @@
-/** Describes how commands, events and tables are stored. A recorded data folder has examples of only some of them. */
+/**
+ * Describes the stored layout of every command, event and table, so that a test can detect incompatible changes. The data folders that were
+ * recorded from earlier releases are not enough for that, because they contain only some of the types.
+ */
 import { Entry } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
 import { numbered } from '../../../src/chat/rules/feature';
@@ -36,7 +39,7 @@ export function storedLayouts(): readonly string[] {
   add('entry', Entry);
   add('snapshot', ChatFacts);
   for (const [at, { name, row }] of TABLES.entries()) add(`table ${at} ${name}`, row);
-  // The details of events are stored as JSON, so fields may be added.
+  // List only the number and kind of each event, not its fields. The fields are stored as JSON, so adding one is compatible.
   const kinds = numbered(FEATURES.map(({ events }) => events.map(({ kind }): string => kind)));
   for (const [number, kind] of kinds) lines.add(`event ${number}: ${kind}`);
   return [...lines];

@@ -1,6 +1,7 @@
 /**
- * Preloaded into a gateway to answer its requests to the identity provider. A real provider would need a free port, which would change the
- * issuer, and with it every account link in an export. An authorization code is simply the claims, as JSON.
+ * Preloaded into a gateway to fake the responses of an OIDC identity provider. A real provider would listen on a different port in each
+ * test run. That would change its issuer URL, which an export stores with every linked account. In this fake, an authorization code is
+ * simply the user's claims as JSON.
  */
 'use strict';
 const issuer = 'https://id.example.org';

@@ -10,10 +10,10 @@ import { storedLayouts } from './layouts';
 import { recordProgram } from './program';
 import { KEYS, TeamChat } from './team-chat';
 
-/** A file of more than one chunk. */
+/** The content of an uploaded test file. It is large enough to be stored in more than one chunk. */
 export const FILE = Buffer.from(Array.from({ length: 70_000 }, (_, at) => at % 251));
 export const GUEST_UNTIL = Date.UTC(2100, 0, 1);
-/** Long enough that nothing expires, however many years later a test opens the recorded chat. */
+/** The retention period of the recorded chat: 100 years, so that nothing has expired when a later test opens the chat. */
 export const RETENTION_MS = 36_500 * DAY_MS;
 export const CARD = {
   color: 'green',
@@ -22,7 +22,7 @@ export const CARD = {
   buttons: [{ label: 'Log', url: 'https://ci.example.org/1041' }],
 };
 
-/** The tokens and URLs that the team still has after the export. They work in no other chat. */
+/** The tokens and URLs that were issued in the recorded chat, saved so that later tests can use them. They work in no other chat. */
 export type Credentials = Awaited<ReturnType<typeof useChat>>;
 type Api = ReturnType<TeamChat['api']>;
 
@@ -182,7 +182,9 @@ function secretOf(invited: object): string {
   return String(invited.token).replace(/\..*/, '');
 }
 
-/** Creates rooms until a snapshot uses the folder `parts`, which holds only long lists. */
+/**
+ * Creates rooms until a snapshot writes files to its `parts` folder. Only long lists are stored there, and the recording must include one.
+ */
 async function fillParts({ cluster }: TeamChat, founders: readonly Api[]): Promise<void> {
   const parts = path.join(cluster.dataDir(1), 'parts');
   for (let count = 0; !existsSync(parts) || readdirSync(parts).length === 0; count += 1) {

@@ -18,9 +18,9 @@ import { CARD, type Credentials, FILE, GUEST_UNTIL, RETENTION_MS, recordRelease 
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
-/** The latest release is listed even if its folder is missing, because this run may be the one that records it. */
+/** The releases to test. The latest is included even if it has no recorded data yet, because this test run may be about to record it. */
 const VERSIONS = [...new Set([...readdirSync(RELEASES), LATEST_RELEASE])];
-/** Each version, and the file from which the chat starts. */
+/** The test cases: each release, combined with each source from which its chat can be started (the export or the data folder). */
 const SOURCES = VERSIONS.flatMap((version) =>
   ['export.jsonl', 'data-folder'].map((source) => [version, source] as const),
 );
@@ -83,9 +83,9 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
   const linesIn = async (room: string, token?: string) =>
     (await messagesIn(room, token)).map(({ nick, text }: Record<string, string>) => `${nick}: ${text}`);
 
-  // This test must run before those that post.
+  // This test must run before the tests that post messages, because their messages would appear in the export.
   test('a new export contains everything that the recorded export does', async () => {
-    // An import gives the messages new numbers.
+    // Ignore the message IDs if the chat was imported, because an import assigns new ones.
     const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
     // An import also rewrites the messages of firing alerts, which a later test checks.
     const isKept = (line: string) => source === 'data-folder' || !line.includes('[FIRING');
@@ -126,7 +126,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       { text: 'For everybody, and @bob', threadOnly: false, notifies: 'mention' },
     ]);
     expect((await bob.get('pins?room=plans')).messages).toEqual([root]);
-    // Only its author may edit a message.
+    // Only a message's author may edit it, so this edit proves that the message still belongs to the same account.
     await chat.api(kept.ann).post('edit', { room: 'plans', index: root.index, text: 'Shipped' });
   });
 

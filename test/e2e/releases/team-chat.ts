@@ -10,7 +10,7 @@ import { openSession } from '../../support/harness/session';
 import { ORIGIN } from '../../support/passkey';
 import { person, personKey } from '../../support/people';
 
-/** The number from which `person` derives each test key. */
+/** A number for each test user or device. `person` (test/support/people.ts) derives a fixed key pair from each number. */
 export const KEYS = {
   ann: 1,
   bob: 2,
@@ -26,7 +26,7 @@ export const KEYS = {
 };
 
 const GATEWAY_SECRET = '00'.repeat(32);
-/** The key that each release derives from that secret. */
+/** The gateway's public key. Every release must derive this same key from `GATEWAY_SECRET`. */
 const GATEWAY_KEY = 'yUevzQz1oCcdDVA6UOy60Sk4FMavX1e5oOwPccRKgFE';
 
 export class TeamChat {
@@ -104,7 +104,7 @@ export class TeamChat {
     await step('finish', { answer, signature, device: 'browser' });
   }
 
-  /** The HTTP API for a token. Its calls reject with the status if they are refused. */
+  /** Returns a client for the HTTP API that uses this token. A refused call rejects with the HTTP status. */
   api(token: string) {
     const headers = { authorization: `Bearer ${token}` };
     return {

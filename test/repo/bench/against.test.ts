@@ -1,7 +1,7 @@
 /** Two builds are compared in alternating runs, so that changes in the machine's speed cancel out. */
 import { comparePairs, type Pair, showCompared, type TurnFigures } from '../../../bench/against/pairs';
 
-/** A run on a machine at this fraction of its usual speed. */
+/** Returns made-up results of one benchmark run, on a machine that runs at the fraction `speed` of its usual speed. */
 function turn(speed: number, own: Partial<TurnFigures> = {}): TurnFigures {
   return {
     postsPerSec: speed * 10_000,

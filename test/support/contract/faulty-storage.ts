@@ -23,7 +23,7 @@ export class FaultyStorage implements Storage {
     this.failure = reason;
   }
 
-  /** Lets writes succeed again. A storage that has already failed stays failed, so a server must open it again. */
+  /** Makes the simulated disk work again. A storage whose write has already failed stays failed, so the server must reopen it. */
   repair(): void {
     this.failure = undefined;
   }

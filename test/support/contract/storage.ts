@@ -143,7 +143,8 @@ export function journalContract(name: string, harness: StorageHarness): void {
     let storage = await harness.create();
     await storage.load();
     for (const { writes, ending } of steps) {
-      // Paxos never accepts a value before it has written its state.
+      // Start with a write of the Paxos state if there is none yet, because a real server always stores that state before it accepts a
+      // value.
       const all = model.state ? writes : [{ state: hardState(0) }, ...writes];
       await storage.write(all);
       for (const write of all) model.apply(write);

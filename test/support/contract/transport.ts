@@ -36,7 +36,10 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       return { router, heard, undelivered, disconnects: () => disconnects };
     };
 
-    /** Repeats a request with a short timeout until it has reached the peer, because a timeout may come before the connection. */
+    /**
+     * Sends a request that the other side leaves unanswered, so that it times out. Repeats it until it has arrived, because the short
+     * timeout may expire before the connection is established.
+     */
     const requestInVain = (requester: Requester, request: string, hasArrived: () => boolean) =>
       until('it is asked', async () => {
         expect(await requester.sendRequest(bytes(request), 100)).toBeUndefined();
@@ -219,7 +222,8 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       const answers: (() => void)[] = [];
       await create().bindReplier(address, (request, answer) => {
         const reply = () => answer(bytes(`re: ${text(request)}`));
-        // If the test had to retry the first request, the retry has timed out too by the time it arrives here, so answering it is harmless.
+        // `requestInVain` may send the first request more than once. Answer such duplicates at once, so that `answers` holds only one reply
+        // to it. This is harmless, because the duplicates have already timed out.
         if (text(request) === 'first' && answers.length > 0) reply();
         else answers.push(reply);
       });
@@ -228,7 +232,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       const second = requester.sendRequest(bytes('second'), PATIENCE_MS);
       answers[0]?.();
       await until('the second is asked', () => answers.length === 2);
-      // The late answer has come by now, or comes while the second request waits for its own.
+      // Give the late reply to the first request time to arrive while the second request is still waiting for its own reply.
       await new Promise((resolve) => setTimeout(resolve, 50));
       answers[1]?.();
       expect(text(await second)).toBe('re: second');

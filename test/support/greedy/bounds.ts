@@ -1,7 +1,7 @@
 /**
  * Size limits for every text and list in the replicated state. The fields are taken from the snapshot's schema, so a new field fails the
- * test until it has a limit. Feature tables declare their own (`TableDeclaration.bounds`). docs/reference/limits.md says whose quota each
- * one counts against, and what frees it.
+ * test until it has a limit. The tables of features declare their own limits (`TableDeclaration.bounds`). For each limit,
+ * docs/reference/limits.md says whose quota the data counts against, and what frees that quota.
  */
 
 import { MAX_CONTACT_METHODS, Pushes } from '../../../src/chat/features/notifications/push';
@@ -113,7 +113,8 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
     const sessions = state.sessionsOf(key);
     const sum = (sizes: readonly number[]) => sizes.reduce((all, size) => all + size, 0);
     check('sessions of a person', sessions.length, limits.sessionsPerPerson);
-    // The limit is doubled because each session may keep its own share of command outcomes, however many the other sessions keep.
+    // Stored command results may reach twice `outcomesPerPerson`. A session that holds no more than its equal share of that limit is never
+    // checked, so such sessions can together add the limit once more to what the larger sessions hold.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
     check('rooms that a person has founded', state.table(Rooms).usedBy(key), limits.foundedPerPerson);
     const claims = state

@@ -1,10 +1,10 @@
-/** The contents that make parsers, matchers and normalization work hardest. */
+/** Worst-case message texts, which make parsing, keyword matching and Unicode normalization as slow as possible. */
 
 /** When repeated, each of these pieces almost matches a keyword, a mention, code, a link or a pattern at every offset. */
 export const WORST_PIECES = [
   ...['1', '!', '/', '語', '*', '[', '`a', '> ', '](a:'],
   ...['@a', '@É ', '@語', '@_00000000,'],
-  // Marks that normalization must reorder, and the character that it expands most.
+  // Two combining marks that Unicode normalization must reorder, and the character that normalization expands the most.
   ...['\u0301\u0316', '\ufdfa '],
 ];
 
@@ -13,7 +13,10 @@ export function runOf(piece: string, bytes: number): string {
   return piece.repeat(Math.max(0, Math.floor(bytes / Buffer.byteLength(piece))));
 }
 
-/** The nth of 64 keywords that overlap each other, and that almost match a repetition of `piece` at every offset. */
+/**
+ * Returns the nth of 64 keywords that are slow to search for: they overlap, and almost match at every offset of a text that repeats
+ * `piece`.
+ */
 export function worstKeyword(piece: string, nth: number): string {
   return piece
     .trim()

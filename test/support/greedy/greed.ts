@@ -34,14 +34,17 @@ const ROOM_FIELD = /room/i;
 const PERSON_FIELD = /nick|who|^to$|device/i;
 /** A letter that takes three bytes in UTF-8. */
 const WIDE = '語';
-/** The size limit of a burst in characters. Without it, the longest commands would use up the rate limit. */
+/** The most characters in one burst of commands. Without this cap, a burst of the longest commands would use up the member's rate limit. */
 const BURST_UNITS = 200_000;
 
-/** The longest text and list in a subscription, so that the most subscriptions fit into one request. */
+/** The maximum length of texts and lists in a subscription's arguments. Both are short, so that many subscriptions fit into one request. */
 const ARGUMENT_UNITS = 40;
 const ARGUMENT_ITEMS = 2;
 
-/** The nth upper and lower case spelling of a name. Each spelling counts as a separate subscription to the same rows. */
+/**
+ * Returns the nth way to write a name in upper and lower case. The server treats each spelling as a separate subscription, although all
+ * return the same rows.
+ */
 export function spellingOf(name: string, nth: number): string {
   return [...name].map((letter, at) => ((nth >> at) & 1 ? letter.toUpperCase() : letter)).join('');
 }
@@ -113,7 +116,10 @@ export class Greed {
     }).filter((call) => !problemIn(call));
   }
 
-  /** Makes an `advance` command name an existing consumer and its current position. Otherwise the replies in it would not be posted. */
+  /**
+   * Rewrites an `advance` command to refer to an existing consumer and its current position. Otherwise the command would have no effect,
+   * and the bot replies that it carries would not be posted.
+   */
   private moving(command: CommandOf<'advance'>): Command {
     const { name, position } = this.pick(this.holdings.consumers) ?? {};
     if (name === undefined || position === undefined) return { type: 'add-consumer', name: command.consumer };
@@ -122,7 +128,10 @@ export class Greed {
     return { ...command, consumer: name, from: position, to: moved.position };
   }
 
-  /** Joins new rooms, or rejoins the member's first ones, which still works once its quota of new rooms is used up. */
+  /**
+   * Returns commands that join new rooms, or that rejoin the member's earliest rooms. Rejoining still works when the member may create no
+   * more rooms.
+   */
   private joins(fresh: readonly string[]): readonly Command[] {
     const { random } = this.options;
     const rooms = this.firstRooms.length > 0 && random.next() < 0.5 ? this.firstRooms.slice(0, fresh.length) : fresh;
@@ -130,7 +139,8 @@ export class Greed {
   }
 
   /**
-   * Returns a generator of values for a field. All commands of a burst use the same `fresh` names, so that one can undo what another did.
+   * Returns a generator of values for a field. `fresh` is a list of unused names that all commands of a burst share, so that one command
+   * can, for example, remove what another has created.
    */
   private makerOf(schema: Schema<unknown>, field: string, fresh: readonly string[]): Maker {
     const { holds } = schema;
@@ -152,7 +162,7 @@ export class Greed {
         if (holds.pattern) return this.patternMaker(field, holds.pattern);
         const max = holds.max ?? Number.POSITIVE_INFINITY;
         const make = this.textMaker(field, Math.min(max, this.options.maxBytes), fresh);
-        // A nick or a key may be longer than a short field allows.
+        // Truncate the value, because a nick or a key may be longer than this field allows.
         return (nth) => (make(nth) as string).slice(0, max);
       }
       case 'count':
@@ -188,7 +198,8 @@ export class Greed {
   private patternMaker(field: string, pattern: RegExp): Maker {
     const length = [64, 43, 32].find((one) => pattern.test('0'.repeat(one)));
     if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
-    // Only some digits are valid at the end of a base64 key.
+    // A key of 43 base64 characters must end in a character whose lowest bits are unused. Multiplying by 16 makes it end in `0`, which is
+    // valid.
     const padded = (number: number) => (length === 43 ? 16 * number : number).toString(16).padStart(length, '0');
     if (this.options.random.next() < 0.6) return this.inTurns([0, 1].map(padded));
     return () => {
@@ -247,7 +258,7 @@ function singleOf(command: GroupCommand): Command {
   return { ...rest, type: 'say', text: texts as unknown as string };
 }
 
-/** Reads a person's holdings from the chat state. */
+/** Reads from the chat state what a person has: their rooms, the nicks of themselves and their invitees, and their consumers. */
 export function holdingsOf(state: ChatState, key: PersonKey): Holdings {
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], (room) => state.nameOf(room));
   const nicks = [key, ...state.inviteesOf(key)].map((one) => state.nickOf(one));

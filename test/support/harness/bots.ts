@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from './cluster';
 import { PATIENCE_MS } from './constants';
 
-/** Makes a bot in this room, whose owner is `owner`. @returns its token */
+/** Creates a bot in a room. The bot belongs to a user with the nick `owner`. @returns the bot's token */
 export async function addBot(cluster: Cluster, nick: string, room: string): Promise<string> {
   const owner = cluster.client('owner', '--room', room);
   await owner.joined(room);

@@ -1,4 +1,4 @@
-/** A real cluster for end-to-end tests, with processes on free ports and data in a temporary folder. All is removed at the end. */
+/** A real cluster for end-to-end tests, with processes on free ports and data in a temporary folder that is deleted when it stops. */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -68,7 +68,7 @@ export interface StatusReport {
 
 export interface ClusterSettings {
   readonly membersInvite?: boolean;
-  /** The executable of another version, which also writes the configuration. */
+  /** The `synod` executable of another version, to use instead of this build. It also runs `synod init` to write the configuration. */
   readonly bin?: string;
   /** More options for `synod init`. */
   readonly initFlags?: readonly string[];
@@ -88,7 +88,7 @@ export class Cluster extends RealCluster {
   private readonly clients: JsonClient[] = [];
   private readonly disks = new Map<string, FaultyDisk>();
   private readonly clocks = new Map<string, Record<string, string>>();
-  /** More options for `balancer` or `server N`, from its next start on. */
+  /** Extra command line options by process name, such as `balancer` or `server 1`. They apply from the next start of that process. */
   readonly options = new Map<string, readonly string[]>();
   /** Extra environment variables for each process, by name. */
   readonly environments = new Map<string, NodeJS.ProcessEnv>();

@@ -1,7 +1,10 @@
 /** Exit handling and progress output for measurement commands. */
 import { constants } from 'node:os';
 
-/** Exits when the measurement ends, because its clients would keep the process alive. The status is 0, or 1 after a one-line error. */
+/**
+ * Exits the process when the measurement ends, because open clients would keep it alive. If the measurement fails, prints a one-line error
+ * and exits with status 1.
+ */
 export function endWith(measurement: Promise<void>): void {
   // Without signal handlers, the cleanup on exit would not run.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {

@@ -33,7 +33,8 @@ export class IrcClient {
       });
       if (isUp) {
         socket.on('error', () => {}).on('close', () => this.take('*closed'));
-        // readline repeats the errors of its input, such as the reset by a killed gateway, and throws if nobody listens.
+        // readline re-emits the socket's errors, such as the connection reset when a gateway is killed, and throws unless it has an error
+        // listener.
         createInterface({ input: socket })
           .on('line', (line) => this.take(line))
           .on('error', () => {});

@@ -30,7 +30,7 @@ export class JsonClient {
   readonly acked: string[] = [];
   /** The IDs of all posts that were written to the client. */
   readonly posted: string[] = [];
-  /** Lines on standard output that are no JSON object: there must be none. */
+  /** The lines on standard output that are not JSON objects. A correct client prints none. */
   readonly garbage: string[] = [];
   readonly exited: Promise<number | NodeJS.Signals>;
   stderr = '';

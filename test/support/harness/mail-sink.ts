@@ -21,7 +21,7 @@ export interface Mail {
 }
 
 export interface SinkOptions {
-  /** If set, a login with it is required. */
+  /** If set, clients must log in with this password. */
   readonly password?: string;
   readonly withoutTls?: boolean;
   readonly host?: string;
@@ -32,9 +32,9 @@ export class MailSink {
   readonly mails: Mail[] = [];
   /** The passwords that clients have tried. */
   readonly passwords: string[] = [];
-  /** The code with which recipients are refused; 0 accepts them. */
+  /** The SMTP reply code with which the server refuses every recipient; 0 accepts them. */
   refusal = 0;
-  /** The text of that refusal, if it is not about the recipient. */
+  /** The text of the SMTP reply that refuses a recipient. By default, the text says that the address is unknown. */
   refusalText: string | undefined;
   private readonly smtp: InstanceType<typeof SMTPServer>;
 
@@ -55,7 +55,7 @@ export class MailSink {
         done();
       },
     });
-    // A killed gateway resets its connections.
+    // Ignore socket errors, because a gateway that the test kills resets its connections.
     this.smtp.on('error', () => {});
   }
 

@@ -3,13 +3,15 @@ import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';
 
-/** Below the ephemeral port range, where an outgoing connection could take a server's port first. */
+/**
+ * The lowest port to allocate. All ports are below the ephemeral range, so that no outgoing connection can take a port meant for a server.
+ */
 const FIRST = 20_000;
 const SPAN = 12_000;
 
 /**
- * The first of `count` free ports in a row on the loopback address. No other caller gets them while this process lives. So a
- * test that runs at the same time cannot take the port of a server that has not started yet, or is down.
+ * Reserves `count` consecutive free ports on the loopback address, and returns the first. No other caller gets them while this process
+ * lives, so a concurrent test cannot take the port of a server that has not started yet, or is down.
  */
 export async function freePorts(count: number): Promise<number> {
   for (;;) {

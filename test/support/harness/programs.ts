@@ -161,7 +161,7 @@ export class Conversation {
     private readonly people: readonly (Pick<Talker, 'nick' | 'say'> & { shown(): string | Promise<string> })[],
   ) {}
 
-  /** Lets everybody post this many messages, and causes the fault after the third. */
+  /** Lets every participant post this many messages, and calls `fault` after the third message. */
   async talk(messages: number, fault: () => unknown): Promise<void> {
     let happened: unknown;
     for (let index = 1; index <= messages; index += 1) {
@@ -174,8 +174,8 @@ export class Conversation {
   }
 
   /**
-   * Checks that everybody shows each message once, and other people's messages in log order. Own messages may be out of order, because many
-   * clients show them before they are committed.
+   * Checks that every participant's client shows each message once, and other people's messages in log order. A participant's own messages
+   * may be out of order, because many clients show them before they are committed.
    */
   async expectComplete(log: () => Promise<string>): Promise<void> {
     const messagesIn = (text: string): string[] => text.match(/line-\w+-\d+\./g) ?? [];

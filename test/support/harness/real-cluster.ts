@@ -1,6 +1,6 @@
 /**
- * A cluster of real processes, in a folder of its own and on free ports. The benchmarks, the end-to-end tests and chaos all start
- * theirs with this class. Each extends it with its own clients and faults.
+ * A cluster of real processes, in a folder of its own and on free ports. The benchmarks, the end-to-end tests and `npm run chaos` each
+ * extend this class with their own clients and faults.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ const STATUS_AFTER_SIGTERM = 128 + 15;
 /** An exit status, or the signal that ended a process. */
 export type End = number | NodeJS.Signals;
 
-/** The parts of `cluster.json` that are changed or looked up. */
+/** The parts of `cluster.json` that tests and benchmarks read or change. */
 export interface Configuration extends Record<string, unknown> {
   /** Absent if the cluster has only one balancer. */
   balancers?: { id: number; clients: string; servers: string; url?: string }[];
@@ -37,11 +37,11 @@ export interface Launch {
   readonly nodeFlags?: readonly string[];
   /** A script that Node loads first. */
   readonly preload?: string;
-  /** Whether it runs below `synod supervise`. */
+  /** Whether the process runs under `synod supervise`. */
   readonly supervised?: boolean;
   readonly flags?: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
-  /** Where its standard error goes. By default it is collected in `logs`. */
+  /** Where the process's standard error goes. By default it is collected in `logs`. */
   readonly log?: 'inherit' | { readonly file: string };
 }
 
@@ -49,7 +49,7 @@ export class RealCluster {
   readonly file: string;
   /** The executable of the processes that are started from now on. */
   bin = BIN;
-  /** Whether everybody with the clients' key file gets in. */
+  /** Whether anybody with the clients' key file may join without an invitation. */
   protected isOpen = true;
   /** What each process wrote to standard error. */
   readonly logs = new Map<string, string>();

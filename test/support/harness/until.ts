@@ -1,7 +1,10 @@
 /** Waits for a condition, never for a fixed time. */
 import { freePorts } from './ports';
 
-/** No passing test waits this long, even on a busy machine. It is below Jest's timeout, so that the error can name the condition. */
+/**
+ * The timeout for a condition. No passing test waits this long, even on a busy machine. It is shorter than Jest's timeout, so that a
+ * failure reports which condition was not met.
+ */
 export const PATIENCE_MS = 90_000;
 
 /** Resolves once the condition holds. @throws Error if it never does */
