@@ -37,8 +37,8 @@ const codec = createClientCodec(config.cluster);
 const security = clientSecurity(config);
 const { transport: limits, client: clientLimits } = config.limits;
 const sockets = createZeroMqTransport({
-  // Keep ZeroMQ's buffers small. Otherwise they would absorb the messages that the flooder refuses to read, and the balancer would never
-  // see backpressure.
+  // In the flood that never reads, keep ZeroMQ's receive buffer minimal. Otherwise it would absorb the unread messages, and the balancer
+  // would never see backpressure.
   limits: {
     ...limits,
     receiveHighWaterMark: kind === 'unread' ? 1 : limits.receiveHighWaterMark,

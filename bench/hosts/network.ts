@@ -95,7 +95,7 @@ export async function delayPackets(...lines: readonly Line[]): Promise<() => voi
       ip -n router route add default dev ${name} table ${table}
       ${from.flatMap(divert).join('\n')}`);
   }
-  // Killing the program that delays the packets is enough: its network device disappears, and so does the route through that device.
+  // Ending the program that delays the packets is enough: its network device disappears, and so does the route through that device.
   return () => {
     for (const link of links) link.stdin.end();
   };

@@ -36,8 +36,8 @@ export class Traffic {
   }
 
   /**
-   * Whether the client works again: it has confirmed or shown the first message sent after `fromMs`, and all messages sent in the
-   * `STEADY_MS` after that one.
+   * Whether the client works again. It must have confirmed or shown the first message sent after `fromMs`, and then kept up with all
+   * messages for another `STEADY_MS`.
    */
   hasRecovered({ doneMs }: Client, fromMs: number): boolean {
     const backMs = doneMs.get(this.between(fromMs)[0]?.number ?? -1) ?? Number.POSITIVE_INFINITY;

@@ -18,8 +18,8 @@ testPage('an alert is one card that counts repetitions, pages a group, and shrin
   await ann.getByLabel('New bot').fill('monitor');
   await press(ann, 'Add: bot');
   const token = await ann.getByRole('textbox', { name: 'Token' }).inputValue();
-  // The browser has registered only the token's public key (ADR 97). So no server file may contain the hash of the token's code, from which
-  // its secret could be decrypted.
+  // A token's first login encrypts its secret with the secret's hash (ADR 97). The browser has registered the token's public key
+  // instead, so no server file may contain that hash.
   expect(filesWith(cluster.folder, hashOfCode(token.slice('synod_'.length, token.indexOf('.'))))).toEqual([]);
   await press(ann, 'Done');
   await press(ann, 'Alerts: monitor');

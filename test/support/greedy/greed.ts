@@ -198,8 +198,8 @@ export class Greed {
   private patternMaker(field: string, pattern: RegExp): Maker {
     const length = [64, 43, 32].find((one) => pattern.test('0'.repeat(one)));
     if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
-    // A key of 43 base64 characters must end in a character whose lowest bits are unused. Multiplying by 16 makes it end in `0`, which is
-    // valid.
+    // In a key of 43 base64 characters, the two lowest bits of the last character must be zero. Multiplying by 16 makes the text end in
+    // `0`, which satisfies that.
     const padded = (number: number) => (length === 43 ? 16 * number : number).toString(16).padStart(length, '0');
     if (this.options.random.next() < 0.6) return this.inTurns([0, 1].map(padded));
     return () => {
