@@ -1,5 +1,5 @@
-"""A pytest plugin (-p gateway_groups) that selects the tests of irctest that Synod's IRC gateway should pass. GATEWAY_GROUP names the groups
-to run, separated by commas: must, should, ops.
+"""A pytest plugin (-p gateway_groups) that selects the tests of irctest that Synod's IRC gateway should pass. GATEWAY_GROUP names
+the groups to run, separated by commas: must, should, ops.
 
 A test belongs to the group of the first pattern that matches its `file::test` name. Tests that irctest marks as implementation-specific,
 deprecated or strict never run. GATEWAY_GROUP=list prints the number of tests in each group.

@@ -79,7 +79,7 @@ class Cluster:
         self.register("first", "first")
 
     def gateway(self, host: str, port: int, tls: Optional[Tuple[Path, Path]], web_port: Optional[int]) -> subprocess.Popen:
-        """Starts a gateway, which the caller must stop. `tls` is a certificate and its key. Raises an error if the cluster did not start."""
+        """Starts a gateway, which the caller must stop. `tls` is a certificate and its key. Raises if the cluster did not start."""
         self.started.result()
         # Some tests want the server to call itself My.Little.Server.
         command = ["gateway", "--name", "My.Little.Server", "--config", str(self.config), "--host", host, "--port", str(port)]
