@@ -43,7 +43,7 @@ const STEPS = {
     server.assigned.delete(assignment);
     world.fromServer(server, { type: 'unassign', assignment });
   }),
-  /** Another running server may already have this ID. In that case the balancer eventually refuses one of the two. */
+  /** Starts a server process. If a running process already has the same server ID, the balancer eventually refuses one of the two. */
   startServer: (world: World, pick: number) => void world.startServer((pick % SERVERS) + 1),
   killServer: onServer((world, server) => world.kill(server)),
   stopServer: onServer((_, server) => {
@@ -204,7 +204,7 @@ test('each assignment of a client to a server gets a new number, and the server 
   );
 });
 
-test('after random events, the balancer serves every live client and has forgotten all others', () => {
+test('after any random sequence of connects, crashes and pauses, the balancer serves every live client and has forgotten all other clients', () => {
   const check = (world: World) => {
     settle(world);
     const living = clientsOf(world).filter(({ runs }) => runs);

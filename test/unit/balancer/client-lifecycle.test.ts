@@ -38,14 +38,15 @@ describe('the balancer, when a client leaves,', () => {
     world.tick();
     expect(world.info().clients).toBe(8);
     expect(world.server(killed.server).assigned.size).toBe(2);
-    // The other clients only get a `pong`, which probes their connection.
+    // A disconnect event does not say which client left. The balancer finds out by sending each client a `pong`, so the others get
+    // just that.
     expect(others.every((client) => types(client).join() === 'assigned,pong')).toBe(true);
     world.effects.length = 0;
     world.tick();
     expect(world.effects).toEqual([]);
   });
 
-  test('probes a limited number of connections per tick to find the closed one, and probes each only once', () => {
+  test('sends probes to only a limited number of clients per tick to find out whose connection has closed, and probes each client only once', () => {
     const count = 2 * PROBES_PER_TICK + 5;
     const world = World.open({ limits: { clients: count } });
     const clients = world.joinMany(count);
@@ -66,7 +67,7 @@ describe('the balancer, when a client leaves,', () => {
     expect(world.info().clients).toBe(count - 2);
   });
 
-  test('still probes whether the connection has closed, even after a goodbye', () => {
+  test("probes the client's connection once to see whether it has closed, even if the client has already sent a goodbye message", () => {
     const world = World.open();
     const [first, second, third] = world.joinMany(3) as [FakeClient, FakeClient, FakeClient];
     world.killClient(first);
@@ -108,7 +109,7 @@ describe('the balancer, when a client leaves,', () => {
     expect(world.info().clients).toBe(1);
   });
 
-  test('answers a ping for the ended assignment with `unknown`', () => {
+  test('answers `unknown` to a ping that names a server assignment which has ended', () => {
     const world = World.open();
     const client = world.join('alice');
     const { assignment } = client;
@@ -169,7 +170,7 @@ describe('at the balancer, a client that stops reading its socket', () => {
     client.runs = true;
     world.pass(1000);
     expect(lastOf(client, 'assigned')).toMatchObject({ server: 2, reason: 'lagged' });
-    // The reason "lagged" must not carry over to the client's next assignment.
+    // The client was reassigned because it had stopped reading ("lagged"). Its next reassignment must report a new reason, not that one.
     world.killServer(2);
     expect(lastOf(client, 'assigned')).toMatchObject({ server: 3, reason: 'lost' });
   });

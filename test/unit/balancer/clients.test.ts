@@ -196,7 +196,8 @@ describe('while no server can serve', () => {
     for (const id of [1, 2, 3]) world.beat(world.server(id), { majority: false });
     world.killServer(1);
     world.killServer(2);
-    world.beat(world.server(3), { majority: true }); // This stale claim must not count, because only one server is connected.
+    // Server 3 still claims to see a majority. The balancer must not believe that, because the other two servers have disconnected.
+    world.beat(world.server(3), { majority: true });
     expect(waits(client)).toEqual([
       'no-server 3 of 2',
       'no-majority 3 of 2',

@@ -131,7 +131,8 @@ describe('at the balancer, a client that never reads its socket', () => {
       world.killClient(gone);
       world.tick();
     }
-    // The data that was queued for the closed clients no longer counts toward the global limit either.
+    // The bytes that were queued for the closed clients must no longer count toward the limit for all clients, so new clients get
+    // their data.
     const alone = silent(world, 'alone');
     for (let other = 0; other < 5; other += 1) sendPages(world, silent(world, `other ${other}`), 1);
     sendPages(world, alone, 16);

@@ -96,16 +96,16 @@ describe('at the balancer, a client that sends too fast', () => {
       }
       return effects;
     };
-    const max = framesAtOnce + 2; // Plus one notice to the client and one log line.
+    const max = framesAtOnce + 2; // One response per allowed frame, plus one throttling notice and one log line.
     expect(count('one', { type: 'data', assignment: 7 })).toBeLessThanOrEqual(max);
     world.nowMs += 5000;
     expect(count('two', undefined)).toBe(3); // Two log lines, and one message to the client.
-    // This client never reads the answers, so flow control limits their number.
+    // This client never confirms that it has read the responses, so the limit on its send queue bounds how many it gets.
     expect(count('three', { type: 'info-request' })).toBeLessThanOrEqual(LIMITS.clientQueueBytes / 256 + 2);
   });
 });
 
-test('a peer that sends only garbage is forgotten, with its rate limit, once its connection has closed', () => {
+test("the balancer forgets a client that sends only undecodable frames, and the client's rate limit, once the connection has closed", () => {
   const world = World.open();
   const before = world.balancer.peerCount;
   world.balancer.onClient('stranger', undefined, new Uint8Array(0), world.nowMs);

@@ -19,7 +19,7 @@ describe('when a server registers, the balancer', () => {
     ['an id that is not in the configuration', 4, {}, 'unknown-server'],
     ['another cluster', 1, { cluster: 'other' }, 'other-cluster'],
     ['another version', 1, { version: 99 }, 'other-version'],
-  ])('refuses %s, with the reason', (_, id, beat, reason) => {
+  ])('refuses a server that reports %s, and tells it the reason', (_, id, beat, reason) => {
     const world = new World();
     const server = world.startServer(id, beat);
     expect(refusal(server)).toBe(reason);

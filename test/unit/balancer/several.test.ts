@@ -41,7 +41,7 @@ describe("a gateway that prefers its own host's servers", () => {
     expect(clients.map(({ server }) => server)).toEqual([2, 3, 1]);
   });
 
-  test('can be imitated by any client that states a preferred server, but this moves no other client, and later clients go to the other servers', () => {
+  test('cannot be told apart from other clients that name a preferred server, but a flood of those moves no connected client, and later clients go to the other servers', () => {
     const world = World.open({ hasSiblings: true });
     const earlier = world.joinMany(3).map((client) => [client, client.server] as const);
     for (let count = 0; count < 20; count += 1) world.join(`mallory ${count}`, 0, [2]);

@@ -271,7 +271,8 @@ export class World {
   held(server: FakeServer, assignments: readonly Assignment[]): ReadonlyMap<Assignment, PeerKey> | undefined {
     const to = [0, ...assignments].map((assignment) => ({ assignment, number: 1 }));
     const effects = this.balancer.onServer(server.peer, { type: 'data', to }, NOTHING, this.nowMs);
-    if (effects.length === 0) return undefined; // A known server would at least be told that assignment 0 does not exist.
+    // The frame also names assignment 0, which never exists. The balancer tells a registered server so, and ignores an unknown server.
+    if (effects.length === 0) return undefined;
     const recipients = effects.flatMap((effect) => (effect.type === 'payloadToClients' ? effect.to : []));
     return new Map(recipients.map(({ peer, addressee }) => [addressee.assignment, peer]));
   }

@@ -741,7 +741,8 @@ describe("an admin's credential that is limited to the scope `chat`", () => {
       const answers = [...NAMES, hidden].flatMap((name) =>
         queriesWith(what, name).map((query) => answerQuery(query, context).answer),
       );
-      // Ignores two expected differences between the answers: the wording of a refusal, and the role in the sender's own row.
+      // Two differences between the admin's and the member's answers are expected and ignored: a refusal's wording, and the sender's
+      // own role.
       const rows = answers.map((answer) => ('rows' in answer ? answer.rows : answer.code));
       return JSON.stringify(rows).replaceAll(/"(admin|mayInvite)":true/g, '"$1":false');
     };

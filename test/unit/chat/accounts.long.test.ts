@@ -173,7 +173,7 @@ describe('the last admin', () => {
     ['recover', recover, 'session-gone'],
     ['demote', (who: string) => role(who, 'member'), 'missing-role'],
   ])(
-    'is the admin whose command is logged first, when two admins try to %s each other at the same time',
+    'is the sender of the command that reaches the log first, if the only two admins try to %s each other at the same time',
     (_, against, second) => {
       const world = team();
       world.does(ALICE, role('bob', 'admin'));
@@ -195,7 +195,7 @@ describe("admin rescue with a server's key", () => {
     ['alice', 'recovered the account of alice'],
     ['bob', 'let bob back in'],
     ['root', 'invited root'],
-  ])('creates a link that signs in %s as an admin', (nick, done) => {
+  ])('creates an admin sign-in link for an existing, a removed or a new account (%s)', (nick, done) => {
     const world = team();
     world.does(ALICE, remove('bob'));
     world.apply(rescue(world, nick));
@@ -247,7 +247,7 @@ describe("admin rescue with a server's key", () => {
   });
 });
 
-test('undoing a removal does not restore membership of a room that has become private', () => {
+test('restoring a removed person does not return them to a former room that has since become private', () => {
   const world = team();
   world.does(
     ALICE,

@@ -286,7 +286,7 @@ describe('a webhook', () => {
     ]);
   });
 
-  test('can be moved to another room only once it is no longer in its original room', () => {
+  test('can be given a different room only after it has been taken out of its original room', () => {
     const world = scene();
     expect(verdicts(world.does(BOB, { type: 'join', room: 'garden' }, letIn('garden', 'alerts')))).toEqual([
       'ok',

@@ -232,7 +232,7 @@ describe('a bot', () => {
     expect(team.tries('mal', found('second'))).toBe('too-many-rooms');
   });
 
-  test("frees its place in the owner's bot quota when removed, but only a limited number of times", () => {
+  test("no longer counts toward its owner's limit on bots once it is removed, but an owner can replace bots only a limited number of times", () => {
     const team = new Team({ botsPerMember: 1 });
     const results = ['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => {
       const verdict = team.addBot('mal', nick);

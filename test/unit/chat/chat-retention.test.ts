@@ -43,7 +43,7 @@ function aboutFirst(world: World, command: Command, who = BOB) {
 }
 
 describe('the retention limit for the whole chat', () => {
-  test("deletes nothing if the leader's `expire-messages` log entry is outdated, or names messages that are not old enough yet", () => {
+  test("deletes nothing if the leader's request to expire messages is outdated when it is applied, or names messages that are not old enough yet", () => {
     const world = chat();
     world.does(ALICE, forChat(DAY_MS), say('@bob', 'one'), say('@bob', 'two'));
     const { position, monotonicTime: time } = world.state;
@@ -191,15 +191,18 @@ describe('when retention deletes a message,', () => {
   });
 
   test.each([
-    ['once under a retention of a moment', 1, 1],
-    ['each time under a retention of an hour', HOUR_MS, 3],
-  ])('an open alert that is not reported again gets a placeholder card %s', (_, ageMs, expected) => {
-    const world = monitored();
-    world.does(ALICE, forChat(ageMs));
-    report(world, { key: 'k' });
-    const { events } = pass(world, 3.5 * HOUR_MS);
-    expect(events.filter(({ text }) => text.includes('has expired'))).toHaveLength(expected);
-  });
+    ['once, if the retention limit is very short', 1, 1],
+    ['each time, if the retention limit is an hour', HOUR_MS, 3],
+  ])(
+    'an open alert that is not reported again gets a placeholder card in place of the deleted one (%s)',
+    (_, ageMs, expected) => {
+      const world = monitored();
+      world.does(ALICE, forChat(ageMs));
+      report(world, { key: 'k' });
+      const { events } = pass(world, 3.5 * HOUR_MS);
+      expect(events.filter(({ text }) => text.includes('has expired'))).toHaveLength(expected);
+    },
+  );
 
   test('an alert gets no new card in an archived room, where nobody could resolve it', () => {
     const world = monitored();
@@ -208,7 +211,7 @@ describe('when retention deletes a message,', () => {
     expect(texts(pass(world, 4 * HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
   });
 
-  test('and the limit is below an hour, an alert summary card or unanswered urgent message gets no placeholder, only one notice in the room', () => {
+  test('a retention limit below one hour leaves one notice in the room, instead of a placeholder for an alert summary or an unanswered urgent message', () => {
     const alerting = monitored();
     const paging = team();
     for (const world of [alerting, paging]) world.does(ALICE, forChat(10 * MINUTE_MS));
@@ -223,12 +226,15 @@ describe('when retention deletes a message,', () => {
   test.each([
     [VERSION_0_5, ['The retention limit has deleted 1 pinned message.']],
     [VERSION_0_5 - 1, []],
-  ])('the message is unpinned, and under protocol version %i the room gets the notices %j', (version, expected) => {
-    const world = chat(version);
-    world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'the door code'));
-    aboutFirst(world, { type: 'pin', room: 'lobby', index: 1 });
-    expect(texts(pass(world, 3 * HOUR_MS))).toEqual(expected);
-  });
+  ])(
+    'a pinned message is unpinned, and the room is told so only from 0.5.0 on (protocol version %i, notices: %j)',
+    (version, expected) => {
+      const world = chat(version);
+      world.does(ALICE, forRoom(HOUR_MS), say('lobby', 'the door code'));
+      aboutFirst(world, { type: 'pin', room: 'lobby', index: 1 });
+      expect(texts(pass(world, 3 * HOUR_MS))).toEqual(expected);
+    },
+  );
 
   test.each([
     [VERSION_0_5, 'delete', 1],
@@ -236,7 +242,7 @@ describe('when retention deletes a message,', () => {
     [VERSION_0_5 - 1, 'delete', 0],
     [VERSION_0_5 - 1, 'erase', 0],
   ])(
-    'or under protocol version %i a user does so earlier (by "%s"), %i reminders about the message remain',
+    'or a user deletes it earlier, a reminder about the message is kept only from 0.5.0 on (protocol version %i, command: %s, reminders left: %i)',
     (version, how, left) => {
       const world = chat(version);
       world.open(CAROL, 'carol');

@@ -142,7 +142,7 @@ function play(
   const world = new World().governedBy(id(1));
   const clients = new Clients();
   for (const who of SESSIONS) world.open(who, `n${SESSIONS.indexOf(who)}`);
-  // The second person has two devices, a consumer and a bot.
+  // The second person also gets a second device, a pending device code, an event consumer and a bot, so that random commands can use them.
   const other = id(0xee);
   const code = CODES[0] as string;
   world.open(other, '', { key: keyFor(id(2)) });
@@ -211,7 +211,8 @@ test('each command of a session is applied once, in order, and always has the sa
         expect(seqs.every((seq) => seq > before)).toBe(true);
         expect([...seqs].sort((a, b) => a - b)).toEqual(seqs);
         if (applied.gaps.length > 0) expect([applied.events, applied.outcomes]).toEqual([[], []]);
-        // Admins can end the sessions of others.
+        // A command can also end other people's sessions, as when an admin removes somebody. The model forgets every session that
+        // has ended.
         for (const { session: closed } of applied.closed) forget(closed);
         if (applied.closed.some(({ session }) => session === who)) return;
         if (known && applied.gaps.length === 0) {

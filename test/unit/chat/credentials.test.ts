@@ -126,7 +126,7 @@ describe('when a thief has used a stolen phone to add a second device and has th
     },
   );
 
-  test('a theft report that the second device itself sends about one of its tokens spares the credentials that the phone created', () => {
+  test('if the thief uses the second device to report one of its tokens as stolen, the credentials that the phone created stay valid', () => {
     const world = imitated();
     world.does(OTHER, { type: 'add-token', name: 'leaked', code: code('leaked') }, remove('leaked', { stolen: true }));
     expect(world.knock(TOKEN, '')).toBe('in');
@@ -143,11 +143,14 @@ describe('removing a device that has created other credentials', () => {
     ['as stolen revokes those credentials too', { stolen: true }, 'device-removed', 'account-unconfirmed'],
     ['as stolen spares what is older than the theft', { stolen: true, since: 1 }, 'in', 'account-unconfirmed'],
     ['together with all other devices spares tokens', { stolen: false, device: '*' }, 'in', 'in'],
-  ])('%s', (_, how, ...others) => {
-    const world = prepared();
-    world.does(BOB, remove('phone', how));
-    expect(tryAll(world)).toEqual(['in', 'device-removed', ...others]);
-  });
+  ])(
+    'revokes that device, and the kind of removal decides which other credentials are revoked (removing it %s)',
+    (_, how, ...others) => {
+      const world = prepared();
+      world.does(BOB, remove('phone', how));
+      expect(tryAll(world)).toEqual(['in', 'device-removed', ...others]);
+    },
+  );
 
   test('as stolen spares the credentials that the user chooses to keep, even if the thief has already signed out', () => {
     const world = prepared();

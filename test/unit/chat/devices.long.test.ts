@@ -175,7 +175,7 @@ describe('a removed device', () => {
     expect(listDevices(world.state, keyFor(ALICE)).map(({ key }) => key)).toEqual([ALICE, PHONE].map(keyFor));
   });
 
-  test('stays locked out after many more removals, and counts toward the device allowance', () => {
+  test('is still refused after many more devices have been removed, and still counts toward the number of devices that an account may ever add', () => {
     const world = withPhone().governedBy(PHONE);
     world.does(ALICE, remove('phone'));
     for (let number = 3; number <= DEVICE_ALLOWANCE; number += 1) {

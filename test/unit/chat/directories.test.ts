@@ -147,6 +147,6 @@ test("a room's settings include the requester's permissions there", () => {
     { type: 'set-moderator', room: 'lobby', who: 'alice', on: false },
   );
   expect(settings(BOB)).toMatchObject({ muted: ['bob'], retentionMs: 5000 });
-  // Now the room has no moderators, so only an admin manages it.
+  // The lobby has lost its only moderator. Only an admin could manage it now, so none of these three members has any rights there.
   expect([ALICE, BOB, CAROL].map(rights)).toEqual(['00', '00', '00']);
 });

@@ -27,7 +27,7 @@ const inviteGuest = (nick: string, until = 0): Command => ({
 });
 const roomsOf = ({ state }: World, nick: string) => [...(state.personNamed(nick)?.rooms.keys() ?? [])];
 
-/** Alice is an admin. Bob moderates #project, where Gus is a guest. Carol moderates #board. */
+/** Creates a chat whose admin is Alice. The member Bob moderates #project, where Gus is a guest, and the member Carol moderates #board. */
 function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits: Partial<ChatLimits> = {}) {
   const world = World.withTwo({ ...FIRST_LIMITS, invitationsPerMember: 5, ...limits }).governedBy(ALICE);
   world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true });
@@ -46,17 +46,20 @@ describe('an unused invitation link that a member created', () => {
     ['a guest', [inviteGuest('dan')]],
     ['an invitee added to the room', [invite, add('dan')]],
     ['an invitee invited to the room', [invite, { type: 'invite-to-room', room: 'project', nick: 'dan' }]],
-  ])('gives %s access to a private room only while the inviting member may read that room', (_, commands) => {
-    const reads = [false, true].map((isKicked) => {
-      const { world, state } = withGuest();
-      world.does(BOB, close('project'), add('alice'), ...commands);
-      if (isKicked) world.does(ALICE, { type: 'kick', room: 'project', who: 'bob', text: '' });
-      world.open(DAN, '', { code: code('dan0') });
-      world.does(DAN, { type: 'join', room: 'project' });
-      return mayRead(state, asPerson(state.personOf(keyFor(DAN))), 'project');
-    });
-    expect(reads).toEqual([true, false]);
-  });
+  ])(
+    'gives the invitee access to a private room only while the inviting member may still read that room (invitee: %s)',
+    (_, commands) => {
+      const reads = [false, true].map((isKicked) => {
+        const { world, state } = withGuest();
+        world.does(BOB, close('project'), add('alice'), ...commands);
+        if (isKicked) world.does(ALICE, { type: 'kick', room: 'project', who: 'bob', text: '' });
+        world.open(DAN, '', { code: code('dan0') });
+        world.does(DAN, { type: 'join', room: 'project' });
+        return mayRead(state, asPerson(state.personOf(keyFor(DAN))), 'project');
+      });
+      expect(reads).toEqual([true, false]);
+    },
+  );
 
   test('cannot be extended by an admin to a private room that the inviting member is not in', () => {
     const { world } = withGuest();
@@ -115,7 +118,7 @@ describe('a guest', () => {
       .filter(({ type }) => !['messages', 'close', 'depart'].includes(type))
       .flatMap((schema) => fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 }))
       .flatMap((sample) =>
-        // Leaving #project would make all later commands fail for that reason.
+        // The sample `leave` command skips the last two names: if the guest left #project, all later commands would fail for that reason.
         names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {
           const valid = {
             nick: name,
@@ -269,7 +272,7 @@ describe('adding another person to a room', () => {
     ['carol', 256, 2 + 32],
     ['ivy', 256, 16],
   ])(
-    'is limited, so that others can add the user %s, whose quota is %i rooms, only until that user is in %i rooms',
+    "stops at a cap below that person's room quota, so that others cannot use the quota up (user %s, quota: %i rooms, cap: %i rooms)",
     (nick, roomsPerPerson, max) => {
       const { world } = withGuest({}, { roomsPerPerson });
       world.does(BOB, inviteGuest('ivy'));

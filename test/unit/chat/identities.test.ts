@@ -369,19 +369,22 @@ describe("when a thief has used a stolen phone to link their own single sign-on 
     ],
     ['after a removal', (chat) => chat.ok(ALICE, { type: 'remove-person', who: 'bob', text: '' })],
     ['after an admin has unlinked it', (chat) => chat.ok(ALICE, { type: 'unlink-identity', who: 'bob' })],
-  ])('a recovery %s unlinks the identity and its email address, and the member can link their own', (_, meanwhile) => {
-    const chat = robbed();
-    meanwhile(chat);
-    chat.ok(ALICE, recover);
-    chat.suspend('mallory');
-    expect([chat.knock(OTHER, '', { code: code('link') }), statusOf(chat)]).toMatchObject([
-      'in',
-      { status: 'not linked', email: '' },
-    ]);
-    expect(chat.signIn('mallory', MARIA)).not.toBe('bob');
-    link(chat, OTHER, 'robert');
-    expect(statusOf(chat)).toMatchObject({ status: 'linked', email: 'robert@example.org' });
-  });
+  ])(
+    "recovering the account unlinks the thief's identity and email address, so that the member can link their own (time of recovery: %s)",
+    (_, meanwhile) => {
+      const chat = robbed();
+      meanwhile(chat);
+      chat.ok(ALICE, recover);
+      chat.suspend('mallory');
+      expect([chat.knock(OTHER, '', { code: code('link') }), statusOf(chat)]).toMatchObject([
+        'in',
+        { status: 'not linked', email: '' },
+      ]);
+      expect(chat.signIn('mallory', MARIA)).not.toBe('bob');
+      link(chat, OTHER, 'robert');
+      expect(statusOf(chat)).toMatchObject({ status: 'linked', email: 'robert@example.org' });
+    },
+  );
 
   test('a recovery also unlinks an identity that was linked under 0.4.0', () => {
     const chat = robbed(new Chat({}, VERSION_0_5 - 1));

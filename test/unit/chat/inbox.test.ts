@@ -185,7 +185,8 @@ test("a reply marks the mentions in its thread as handled in log order, even if 
   post(world, ALICE, 'plan');
   for (const text of ['@bob one', '@bob two']) post(world, ALICE, text, 1);
   const inbox = world.state.table(Inbox);
-  // Adding and removing other recipients moves this row to the end of Bob's index. A restart would put it back in log order.
+  // Changing the row's recipients and changing them back moves the older mention to the end of Bob's inbox index. A server that has
+  // restarted since would have the index in log order, so the result must not depend on the order of the index.
   for (const row of inbox.rows().slice(0, 1)) {
     inbox.put({ ...row, to: [98, ...row.to, 99] });
     inbox.put(row);

@@ -49,9 +49,9 @@ test.each<[string, (world: World) => unknown]>([
 });
 
 test.each([
-  ['signs out, links stay valid', 'laptop', false],
-  ['reports another credential as stolen, links stay valid', 'stolen', true],
-])('when the creator of invitation links %s', (_, device, stolen) => {
+  ['signing out', 'laptop', false],
+  ['reporting another credential as stolen', 'stolen', true],
+])('invitation links stay valid after their creator has removed a credential by %s', (_, device, stolen) => {
   const world = closed();
   world.does(ALICE, add(), { type: 'invite-person', nick: 'tom', code: code('tom') });
   world.does(
@@ -156,9 +156,12 @@ describe('when a member has joined with one of two join links,', () => {
     ],
     ['removing a bot revokes neither link', remove('robot'), [OPEN, OPEN]],
     ['removing an invitee who never joined revokes neither link', remove('tom'), [OPEN, OPEN]],
-  ])('%s', (_, command, outcomes) => {
-    expect(afterCommand(command)).toEqual(outcomes);
-  });
+  ])(
+    'removing a member revokes the join links with which they could return, unless the admin keeps them (%s)',
+    (_, command, outcomes) => {
+      expect(afterCommand(command)).toEqual(outcomes);
+    },
+  );
 
   test('removing that member leaves both links valid while the cluster still runs the protocol of 0.4.0', () => {
     expect(afterCommand(remove('eve'), VERSION_0_5 - 1)).toEqual([OPEN, OPEN]);

@@ -126,8 +126,8 @@ test('the scenarios cover each table that has scheduled work or a deadline, or g
 
 const SCENARIOS = Object.values(TIMED_TABLES).flatMap((one) => (typeof one === 'string' ? [] : Object.entries(one)));
 
-describe.each(SCENARIOS)("a member's %s", (name, start) => {
-  test('would page within two hours if the member kept access', () => {
+describe.each(SCENARIOS)('scheduled paging that a member has started (%s)', (name, start) => {
+  test('pages somebody within two hours as long as the member keeps access', () => {
     const world = withMax();
     start(world);
     expect(pagesIn(pass(world, 2 * HOUR_MS))).not.toEqual([]);
@@ -140,7 +140,8 @@ describe.each(SCENARIOS)("a member's %s", (name, start) => {
       start(world);
       lockOut(world);
       expect(listedFor(world, CAROL)).toEqual([]);
-      // The first sweep comes late, so that the next page is due in it.
+      // The first sweep (the periodic log entry that runs due work) is delayed until the next page would be due, so it could send
+      // that page.
       expect(pagesIn(world.sweep(6 * MINUTE_MS))).toEqual([]);
       expect(pass(world, 2 * HOUR_MS).events).toEqual([]);
       expect(sweepDue(world.state, world.timeMs)).toBe(false);
@@ -270,7 +271,8 @@ test.each<[string, readonly Command[]]>([
 test("suspending a webhook's owner pauses its heartbeat check with one notice, and lifting the suspension starts a full new interval", () => {
   const world = withMax();
   heartbeat(world);
-  // A heartbeat's interval restarts after the first cluster outage only. Use that up, to check that a suspension still restarts it.
+  // Only the first cluster outage restarts a heartbeat's interval. This late sweep simulates that outage, so that the test can check
+  // that lifting a suspension restarts the interval even afterwards.
   world.sweep(10 * MINUTE_MS);
   pass(world, 50 * MINUTE_MS);
   reportTheft(world);

@@ -177,7 +177,7 @@ describe('the lease of a lock', () => {
     expect(queue(world)).toEqual(['bob']);
   });
 
-  test('is refused if its holder requests it again with another duration', () => {
+  test('cannot be changed: a holder who requests the lock again with a different lease duration is refused', () => {
     const world = scene();
     expect(
       verdicts(world.does(BOB, lock(LEASE), lock({ ...LEASE, leaseMs: 60_000 }), lock({ ...LEASE, leaseMs: 0 }))),

@@ -41,14 +41,17 @@ test.each([
   ['Ame\u0301lie: hi', 'Ame\u0301lie'],
   ['@田中太郎さん@田中さん', '@田中太郎 @田中'],
   ['田中：はい', '田中'],
-])('in the message %j, the mentions found are %s', (text, expected) => {
-  expect(
-    find(text)
-      .mentions.map(({ from, to }) => text.slice(from, to))
-      .join(' '),
-  ).toBe(expected);
-  expect(mayMention(Buffer.from(text))).toBe(true);
-});
+])(
+  'the mention parser finds the people whom a message addresses by @name or a leading "name:" (message: %j, mentions: %s)',
+  (text, expected) => {
+    expect(
+      find(text)
+        .mentions.map(({ from, to }) => text.slice(from, to))
+        .join(' '),
+    ).toBe(expected);
+    expect(mayMention(Buffer.from(text))).toBe(true);
+  },
+);
 
 test.each([
   'It will rain',

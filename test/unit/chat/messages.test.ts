@@ -20,7 +20,7 @@ interface Case {
   readonly texts: readonly string[];
   readonly room: string;
   readonly before: 'nothing' | 'muted' | 'short';
-  /** How many of the messages were already applied. */
+  /** How many of the messages the state has already applied before the test, so that sending them again is a retry. */
   readonly repeated: number;
 }
 

@@ -65,7 +65,7 @@ export function urgencies({ events }: Pick<Done, 'events'>): readonly string[] {
   );
 }
 
-/** Lets time pass, with a sweep whenever a leader would propose one. */
+/** Lets time pass, and applies a sweep (the log entry that runs due work, such as pages) whenever a leader would propose one. */
 export function pass(world: World, ms: number): Pick<Done, 'events'> {
   const before = world.history.length;
   for (let left = ms; left > 0; left -= 10_000) {

@@ -115,7 +115,7 @@ describe('a nick', () => {
     ['five combining marks', 'q\u0307\u0323\u0304\u0301\u0306', false],
     ['a repeated combining mark', 'z\u0304\u0304', false],
     ['a combining mark on a dash', 'a-\u0304', false],
-  ])('with %s (%s) is accepted or refused just like a room name (accepted: %s)', (_, text, expected) => {
+  ])('has the same limits on combining marks as a room name (%s, as in %s, accepted: %s)', (_, text, expected) => {
     expect([nick(text) !== undefined, room(text) !== undefined]).toEqual([expected, expected]);
   });
 

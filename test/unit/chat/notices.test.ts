@@ -9,10 +9,13 @@ import { ALICE, World } from './world';
 test.each([
   [VERSION_0_5, '_synod'],
   [VERSION_0_5 - 1, 'sign-in'],
-])('under protocol version %i, a notice about an account comes from %s', (version, nick) => {
-  const world = new World(FIRST_LIMITS, version);
-  world.open(ALICE, 'alice');
-  const application = world.state.newApplication(1, 1, 1);
-  tell(application, keyFor(ALICE), 'hello');
-  expect(application.runs).toMatchObject([{ nick }]);
-});
+])(
+  'an account notice comes from the nick _synod since 0.5.0, and from sign-in before (protocol version %i, sender: %s)',
+  (version, nick) => {
+    const world = new World(FIRST_LIMITS, version);
+    world.open(ALICE, 'alice');
+    const application = world.state.newApplication(1, 1, 1);
+    tell(application, keyFor(ALICE), 'hello');
+    expect(application.runs).toMatchObject([{ nick }]);
+  },
+);

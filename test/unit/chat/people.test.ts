@@ -83,7 +83,7 @@ describe('a session', () => {
     const key = keyFor(ALICE);
     for (const number of [1, 2, 3]) expect(refused(world, id(number), `n${number}`, { key })).toBe('');
     expect(refused(world, id(4), 'n4', { key })).toBe('too-many-sessions');
-    // Offline sessions are replaced, the one that has been offline for longest first.
+    // At the limit, a new session replaces one of the person's offline sessions, starting with the one that has been offline the longest.
     world.timeMs += 10;
     world.unassign(id(3));
     world.timeMs += 10;

@@ -24,7 +24,7 @@ const secret = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
 const file = secret.map(idOfSecret);
 const until = fc.constantFrom(0, 2000, 50_000);
 const NAMES = ['laptop', 'phone'];
-/** Sessions that are not open at the start of a log. Their device keys do not belong to any person yet. */
+/** The IDs of two extra sessions that are not open at the start of a log. Random commands use them to sign in devices that are new. */
 export const SPARE = [0xd1, 0xd2].map(id);
 export const SPARE_KEYS: readonly PersonKey[] = SPARE.map(keyFor);
 
@@ -191,8 +191,8 @@ const lockName = fc.constantFrom('staging', 'Staging', 'prod');
 const claim = fc.constantFrom('', 'job');
 
 /**
- * Generates commands about bots, webhooks, consumers, idempotency keys and locks. The `from` and `to` of an `advance` command are relative
- * to the consumer's position until `fitted` resolves them.
+ * Generates commands about bots, webhooks, consumers, idempotency keys and locks. An `advance` command moves an event consumer between two
+ * log positions. Its `from` and `to` are generated as offsets from the consumer's position, and `fitted` turns them into real positions.
  */
 export function programCommands(
   nick: fc.Arbitrary<string>,
@@ -294,8 +294,8 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
 }
 
 /**
- * Generates the log entries that servers propose. Their fields `audited` and `round` are relative: they say how outdated the entry is. The
- * function `timed` converts them to absolute values.
+ * Generates the log entries that servers propose on their own. The fields `audited` and `round` are generated as offsets that say how far
+ * the entry lags behind the current state. The function `timed` turns them into real values just before the entry is applied.
  */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });

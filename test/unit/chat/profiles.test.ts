@@ -171,9 +171,12 @@ describe('when the user bob has the display name bobby and the full name Bob Oka
     ['김민수', '@김민수님', '@김민수=alice'],
     ['bob', '@bob hi', '@bob=bob'],
     ['', 'x@bobby `@bobby` @bobby/tool @bobby@host @5pm', ''],
-  ])('and the user alice has the display name %j, the text %j has the mentions %j', (name, text, found) => {
-    expect(mention(name, text).found).toBe(found);
-  });
+  ])(
+    "an @mention resolves to the person whose username or display name it spells (alice's display name: %j, text: %j, mentions: %j)",
+    (name, text, found) => {
+      expect(mention(name, text).found).toBe(found);
+    },
+  );
 
   test.each([
     ['Maria Lopez', '@Maria Lopezz', '', /^@Maria notified nobody/],
@@ -184,7 +187,7 @@ describe('when the user bob has the display name bobby and the full name Bob Oka
     ['Bob van Dyke', '@Bob van Dyke hi', '@Bob van Dyke=alice', /bobby was not notified; write @bob/],
     ['bob please', '@bob please sign', '@bob=bob', /fits several.*write @alice$/],
   ])(
-    'and the user alice has the display name %j, the sender of %j is told who was not notified',
+    "the sender of an ambiguous or misspelled @mention is told who was not notified (alice's display name: %j, text: %j)",
     (name, text, found, told) => {
       expect(mention(name, text)).toMatchObject({ found, told: expect.stringMatching(told) });
     },

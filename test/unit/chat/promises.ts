@@ -1,6 +1,6 @@
 /**
- * Checks the invariants that hold for any log that began with an admin. The checks read the people and rooms directly, not the state's
- * indexes, so that they do not depend on those indexes being right.
+ * Checks the invariants that the chat state must keep after any log in which the chat has an admin from the start. The checks read the
+ * people and rooms directly instead of through the state's indexes, so that a wrong index cannot hide a violation.
  */
 
 import { isMailMethod, Pushes } from '../../../src/chat/features/notifications/push';

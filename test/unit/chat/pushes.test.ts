@@ -86,14 +86,17 @@ describe('a push subscription', () => {
     [BOB, { type: 'remove-device', device: 'phone' }, ['laptop']],
     [ALICE, { type: 'remove-person', who: 'bob', text: '' }, []],
     [ALICE, { type: 'recover', nick: 'bob', code: code('new') }, []],
-  ])('is deleted when its device is revoked (case: session %s sends the command %j)', (by, command, left) => {
-    const world = withSender();
-    world.does(BOB, { type: 'invite', code: code('phone') }, subscribing('laptop'));
-    world.open(PHONE, '', { code: code('phone'), device: 'phone' });
-    world.does(PHONE, subscribing('phone'));
-    world.does(by, command);
-    expect([endpoints(world), restored(world.state).table(Pushes).used]).toEqual([left.map(endpointOf), left.length]);
-  });
+  ])(
+    'is deleted when its device is removed, its owner is removed, or the account is recovered (session %s sends %j)',
+    (by, command, left) => {
+      const world = withSender();
+      world.does(BOB, { type: 'invite', code: code('phone') }, subscribing('laptop'));
+      world.open(PHONE, '', { code: code('phone'), device: 'phone' });
+      world.does(PHONE, subscribing('phone'));
+      world.does(by, command);
+      expect([endpoints(world), restored(world.state).table(Pushes).used]).toEqual([left.map(endpointOf), left.length]);
+    },
+  );
 
   test('keeps a bounded number of notifications per room and in total, without duplicates', () => {
     const world = withSender();

@@ -75,7 +75,7 @@ test('a read marker beyond the last message, or in a room that the person is not
     read('@me', 1),
   );
   expect(verdicts(done)).toEqual(['no-such-message', 'not-in-room', 'not-in-room', 'not-in-room', 'not-in-room']);
-  // The internal key of a conversation does not work either.
+  // A client may not name a conversation by its internal storage key, so a read marker for that key is refused too.
   const key = conversationKey(keyFor(ALICE), keyFor(BOB));
   expect(verdicts(world.does(LAPTOP, read(key, 1)))).toEqual(['not-in-room']);
   expect(known(world.state)).toEqual([]);

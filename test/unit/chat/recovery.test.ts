@@ -213,7 +213,7 @@ describe("after a thief has recovered a second admin's account and used its reco
     ['alice', RECOVER],
     ['bob', REPORT],
   ])(
-    'when %s responds to the theft, the second account is signed out, so that lifting its suspension cannot give it back to the thief',
+    'the second account is signed out when the theft is handled (by %s), so that lifting its suspension cannot give it back to the thief',
     (who, command) => {
       const team = takenOver();
       team.as('taken', {
@@ -359,7 +359,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     ['the thief', 'max', 'device-removed'],
     ['an honest admin', 'alice', 'in'],
   ])(
-    "after %s has taken over the victim's bot, revokes the bot's token only if the thief controls the bot",
+    "revokes the token of the victim's bot if the thief has taken the bot over, but not if an honest admin has (new owner: %s)",
     (_, owner, outcome) => {
       const team = new Team();
       team.as('phone', role('max', 'admin'), bot('robot'));
@@ -382,7 +382,7 @@ describe('recovering the account of an admin whose device was stolen', () => {
     const team = new Team();
     team.as('alice', { type: 'remove-person', who: 'max', text: '' });
     team.as('phone', { type: 'recover', nick: 'max', code: code('unused') });
-    // Like a device from single sign-on, this device was not created through the thief's link.
+    // Adds a device to the restored account directly, as single sign-on would. Nothing connects this device to the thief's recovery link.
     team.state.addCredential({ kind: 'device', owner: team.state.personNamed('max')?.key ?? '', key: keyFor(id(2)) });
     team.as('alice', RECOVER);
     expect(team.knock(id(2), '')).toBe('account-unconfirmed');

@@ -337,7 +337,7 @@ describe('a retention limit', () => {
   }
 
   test.each([100, 20_000])(
-    'of %d ms keeps all events younger than that, and no event whose age exceeds the limit by more than 1/30',
+    'of %d ms keeps all events that are younger than the limit, and deletes all events that are more than about 3 percent older than it',
     (ageMs) => {
       play(ageMs, (world, events) => {
         const young = events.filter(({ time }) => time >= world.timeMs - ageMs);

@@ -41,11 +41,14 @@ test.each([
   ['lo', []],
   ['bob', []],
   ['staf', []],
-])('the suggestions for the unknown room %s are %j', (name, meant) => {
-  const world = World.withTwo();
-  world.does(ALICE, join('staff'), option('staff', 'invite-only'));
-  expect(namesOf(runQuery(world.state, keyFor(BOB), 'similar', { room: name }))).toEqual(meant);
-});
+])(
+  'a mistyped room name gets similar names of visible rooms as suggestions (typed: %s, suggested: %j)',
+  (name, meant) => {
+    const world = World.withTwo();
+    world.does(ALICE, join('staff'), option('staff', 'invite-only'));
+    expect(namesOf(runQuery(world.state, keyFor(BOB), 'similar', { room: name }))).toEqual(meant);
+  },
+);
 
 describe('a renamed room', () => {
   test('keeps its messages and members, and can still be reached by its old name', () => {
@@ -109,7 +112,7 @@ describe('a renamed room', () => {
   test.each([
     ['a new room', join('lobby', true)],
     ['another renamed one', rename('attic', 'lobby')],
-  ])("gives its former name up to %s only at the request of one of the renamed room's moderators", (_, takeOver) => {
+  ])('keeps its former name reserved, unless one of its moderators reuses that name (for %s)', (_, takeOver) => {
     const world = World.withTwo();
     world.does(BOB, join('attic'), { type: 'set-moderator', room: 'attic', who: 'alice', on: true });
     world.does(ALICE, join('attic'), say('lobby', 'old'), rename('lobby', 'hall'));

@@ -262,6 +262,7 @@ test.each([
   ['*ab', 'aab', true],
   ['a?', 'a', false],
   ['a', 'ab', false],
-])('matching the wildcard mask %j against the text %j returns %s', (mask, text, fits) =>
-  expect(matches(mask, text)).toBe(fits),
+])(
+  'in a wildcard mask, * matches any number of characters and ? exactly one (mask: %j, text: %j, matches: %s)',
+  (mask, text, fits) => expect(matches(mask, text)).toBe(fits),
 );

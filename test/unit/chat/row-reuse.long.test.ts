@@ -21,8 +21,9 @@ import { id, restored, say } from './world';
 const room = 'lobby';
 const urgent: Command = { type: 'say', room, text: '@ops', kind: 'urgent' };
 /**
- * The number of reference states against which the state under test is compared. They take turns: in each round, one of them is restored
- * from a snapshot and compared. Each reference state thus applies this many rounds without a snapshot, and so without caching any rows.
+ * The number of reference states that the state under test is compared with. The state under test takes a snapshot in every round, and so
+ * always has cached rows. The references take turns, one per round, to be restored from a snapshot and compared. Each reference thus
+ * applies this many rounds in a row without a snapshot, so that a stale cached row cannot affect it.
  */
 const REFERENCES = 8;
 
@@ -148,7 +149,8 @@ test('after random commands, no table mutates a row in place, and the state matc
     }
     for (const name of watcher.changedLists) unchanged.delete(name);
   }
-  // For a new table, add commands above that change its rows. The exceptions below only add, replace or delete whole rows.
+  // These are the tables in which the random commands never changed a row. If a new table shows up here, add commands above that change
+  // its rows, or list it here if its rows are only ever added, replaced or deleted as a whole.
   expect([...unchanged]).toEqual([
     'endedSessions',
     'deletedFiles',

@@ -42,7 +42,7 @@ test.each([
   [quiet('22:00', '07:00', ''), 'bad-text'],
   [quiet('22:00', '07:00', 'Mars/Olympus'), 'bad-text'],
 ])(
-  'for a user who has the maximum number of keywords, the settings command %j gets the error %s (undefined means accepted)',
+  'an invalid or over-limit change of keywords, ignored people or quiet hours is refused (command: %j, error code: %s)',
   (command, code) => {
     const world = World.withTwo();
     for (let at = 0; at < MAX_KEYWORDS; at += 1) world.does(ALICE, keyword(`w${at}`));
@@ -56,7 +56,7 @@ test('settings are sent only to their owner, and again when an ignored nick or a
   server.enter(2, 2, 'bob');
   const after = (who: number, seq: number, ...commands: Command[]) => {
     server.submit(who, who, seq, commands);
-    // Changes by other people wait for the next sweep.
+    // Alice's own changes are sent to her at once. Changes that other people cause are sent in periodic batches, so the test waits longer.
     server.pass(who === 1 ? 20 : 500);
     return server.toldTo(1, 'sync').at(-1)?.updates[0]?.added.rows[0];
   };
@@ -67,7 +67,7 @@ test('settings are sent only to their owner, and again when an ignored nick or a
   expect(server.toldTo(2, 'sync')).toEqual([]);
 });
 
-// In the night to 28 March 2027, Paris goes from UTC+1 to UTC+2.
+// Daylight saving time begins during these cases: in the night before 28 March 2027, Paris goes from UTC+1 to UTC+2.
 test.each([
   ['22:00', '07:00', '27T20:59', false],
   ['22:00', '07:00', '27T21:00', true],

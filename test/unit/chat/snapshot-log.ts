@@ -390,7 +390,7 @@ function nextOf(
     : group;
 }
 
-/** The results of a round as plain data. */
+/** Converts the results of applying a log round to plain data, so that the results of two states can be compared. */
 export function told(applied: Applied) {
   const {
     round,
@@ -426,7 +426,7 @@ export function told(applied: Applied) {
   };
 }
 
-/** The whole state as plain data. */
+/** Converts the whole chat state to plain data, so that two states can be compared. */
 export function everything(state: ChatMachine) {
   const { logId, position, time, chain, limits, people, sessions, roomsByKey, access } = state;
   return {

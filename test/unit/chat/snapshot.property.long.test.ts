@@ -172,7 +172,7 @@ test('the events that a person has missed are exactly the retained events of the
             (place) => place.room === room && position > after && position >= place.from && position <= place.to,
           ),
         );
-        // A room without members and messages was deleted, together with all its events.
+        // A room that has neither members nor messages is deleted together with its events, so the expected events leave out such rooms.
         const missed = events.filter(
           ({ room, position }) =>
             position > after &&

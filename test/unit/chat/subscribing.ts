@@ -31,8 +31,8 @@ export const mailCommands = fc.constantFrom<Command>(
 );
 
 /**
- * Generates commands of the gateway that sends notifications. Their log positions and subscription numbers are relative until `fitted`
- * resolves them.
+ * Generates the commands of the gateway that sends push notifications. Their log positions and subscription numbers are random offsets,
+ * which `fitted` in person-commands.ts turns into values that exist in the state.
  */
 export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),

@@ -32,9 +32,12 @@ test.each([
   ['x'.repeat(FIRST_LIMITS.textBytes + 1), 'text-too-long'],
   ['\u00fc'.repeat(FIRST_LIMITS.textBytes / 2), undefined],
   ['\u00fc'.repeat(FIRST_LIMITS.textBytes / 2 + 1), 'text-too-long'],
-])('validating the message text %j gives the error code %s (undefined: valid)', (text, code) => {
-  expect(refuseText(text, FIRST_LIMITS)?.code).toBe(code);
-});
+])(
+  'message validation refuses blank, overlong and malformed texts, and accepts all others (text: %j, error code: %s)',
+  (text, code) => {
+    expect(refuseText(text, FIRST_LIMITS)?.code).toBe(code);
+  },
+);
 
 describe('texts packed into one buffer', () => {
   const all = fc.array(fc.string({ unit: 'binary', maxLength: 12 }), { minLength: 1, maxLength: 9 });

@@ -125,8 +125,8 @@ const OTHER_STEPS = [
 ] as const;
 const NOTICES = conversationKey(keyFor(BOB), keyFor(BOB));
 /**
- * The URLs at which the thief tries to relay a login of Bob's laptop. test/unit/cli/chat/links.property.long.test.ts tests terminal clients
- * that follow links to such URLs.
+ * The URLs of sites at which the thief captures a login from Bob's laptop, in order to replay it to the real chat.
+ * test/unit/cli/chat/links.property.long.test.ts tests terminal clients that follow links to such sites.
  */
 const RELAYS = [
   'https://stranger/',
@@ -205,7 +205,7 @@ test('one theft report or recovery locks the thief out, and unrelated credential
       );
       if (chat.works(BOB)) expect(chat.showsSecurityNotice).toBe(added.length > 0 || leftWayIn);
 
-      // If the stolen credential is no longer listed, Bob reports one of the credentials that the thief has added instead.
+      // Bob reports the stolen credential. If the thief has removed it from Bob's list, Bob reports one that the thief has added instead.
       const listed = chat.state.credentialsOf(keyFor(BOB)).filter(({ id }) => id >= stolen);
       const reported = listed.some(({ id }) => id === stolen) ? stolen : (listed[decoy % listed.length]?.id ?? stolen);
       const since = chat.state.time - began < THEFT_MS ? undefined : began;
@@ -215,7 +215,8 @@ test('one theft report or recovery locks the thief out, and unrelated credential
         ? chat.sends(ALICE, { type: 'recover', nick: 'bob', code: code('link') })
         : chat.sends(BOB, { type: 'remove-device', device: String(reported), stolen: true, since });
       expect([isDone, chat.signOn?.email]).toEqual([true, '']);
-      // A theft report does not unlink an identity that is more than 30 days old. The admins decide about that.
+      // A recovery, or a report of a recent theft, unlinks the thief's single sign-on identity, so disabling that identity at the provider
+      // afterwards must not affect Bob. A report of a theft over 30 days ago leaves the identity linked for the admins to decide.
       if (byAdmin || since === undefined)
         for (const secret of [...secrets, ...secrets]) if (secret && 'subject' in secret) chat.disable(secret.subject);
       const connected = [...chat.state.sessions.values()].map(({ device }) => device);
@@ -269,7 +270,7 @@ test("recovering an admin's account locks the thief out of every account, and th
     const chat = new Chat();
     chat.sends(ALICE, { type: 'role', who: 'bob', role: 'admin' });
     const team = chat.use(chat.make(BOB, 'member', 'friend'));
-    // The thief controls these members as soon as the thief promotes them.
+    // Two members who are secretly in league with the thief. They count as the thief's accounts once the thief has promoted them.
     const accomplices = ['max', 'nora'].flatMap((nick) => chat.use(chat.make(ALICE, 'member', nick)));
     const devices = [...chat.use(chat.make(BOB, 'device'))];
     const secrets: (Secret | undefined)[] = [];

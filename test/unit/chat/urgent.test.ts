@@ -79,7 +79,7 @@ describe('an urgent message', () => {
     expect(passMinutes(world, 3)).toEqual(['20: waiting dave,carol,bob +leads +chiefs']);
   });
 
-  test('escalates at once if the wall clock shows that it became due while all servers were down, and not again when the monotonic clock gets there', () => {
+  test('escalates at once after a restart if the wall clock shows that the escalation became due while all servers were down, and does not escalate twice', () => {
     const world = onCall();
     post(world, ALICE, urgent('@oncall'));
     world.jumpMs = 17 * MINUTE_MS;
@@ -303,12 +303,15 @@ describe('the push notification for a page', () => {
     [[OPT_OUT], 'message'],
     [[OPT_OUT, PAUSE], 'paused'],
     [[OPT_OUT, MUTE], 'ended'],
-  ])('to a recipient who has sent the settings commands %j ends up in the delivery state "%s"', (settings, type) => {
-    const world = withPhone();
-    world.does(BOB, ...settings);
-    post(world, ALICE, urgent('@oncall'));
-    expect(nextPush(world)?.type).toBe(type);
-  });
+  ])(
+    'is sent despite a pause, quiet hours or a muted room, unless the recipient has also opted out of urgent messages (settings: %j, state: %s)',
+    (settings, type) => {
+      const world = withPhone();
+      world.does(BOB, ...settings);
+      post(world, ALICE, urgent('@oncall'));
+      expect(nextPush(world)?.type).toBe(type);
+    },
+  );
 
   test('is repeated even if the recipient is active and has read the urgent message, and is dismissed once the message is acknowledged', () => {
     const world = withPhone();
@@ -387,7 +390,7 @@ describe('the `unreachable` query', () => {
     [[{ type: 'close' }], undefined, undefined],
     [[{ type: 'unsubscribe', endpoint: subscribing('phone').endpoint }, { type: 'close' }], 'no-device', 'no-device'],
   ])(
-    'gives, for a group member who has sent the commands %j, the reason %s for a plain message and the reason %s for an urgent message',
+    'tells why a group member would not be notified, given their settings (commands: %j, reason for a plain message: %s, for an urgent one: %s)',
     (commands, ...whys) => {
       const world = withPhone();
       world.does(BOB, ...commands);

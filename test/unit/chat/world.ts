@@ -197,7 +197,7 @@ export class World {
     return this.apply({ type: 'unassign', session: this.latest(session), assignment });
   }
 
-  /** Lets time pass, then applies a sweep. */
+  /** Lets time pass, then applies a sweep, which is the log entry with which the leader makes all servers run the work that is due. */
   sweep(afterMs: number): Done {
     this.timeMs += afterMs;
     return this.apply({ type: 'sweep' });
@@ -243,7 +243,7 @@ export function verdicts({ outcomes }: Pick<Done | Applied, 'outcomes'>): readon
   return outcomes.flatMap(({ count, refusal }) => Array.from({ length: count }, () => refusal?.code ?? 'ok'));
 }
 
-/** The events as short texts: kind, room and nick, then details and text. */
+/** Formats each event as one short line for comparisons, with its kind, room and nick, followed by its details and text. */
 export function told({ events }: Pick<Done, 'events'>): readonly string[] {
   return events.map(({ kind, room, nick, text, details }) => {
     const all = decodeDetails(kind, details) ?? {};

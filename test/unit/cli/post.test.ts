@@ -55,21 +55,24 @@ describe('an alert that is sent with synod post', () => {
 });
 
 test.each([
-  ['keeps waiting if a later repetition pages nobody', [[2], []], 'acknowledged'],
-  ['returns at once if the urgent message pages nobody from the start', [[]], 'waiting'],
-])('synod post --wait %s', async (_, steps, outcome) => {
-  const states = [...steps.map((called) => ({ state: 'waiting', called })), { state: 'acknowledged' }];
-  let onEvent = (_event: object) => {};
-  const messageAt = async () => {
-    setImmediate(() => onEvent({ type: 'room-event', event: 'urgency' }));
-    return { type: 'message', position: 7, urgency: states.shift() };
-  };
-  const user = {
-    session: { sendQuery: async () => ({ index: 1 }), messageAt },
-    listen: (listener: typeof onEvent) => (onEvent = listener),
-    inTime: (answer: unknown) => answer,
-    done: (answer: unknown) => answer,
-    query: async () => ({ type: 'answer', what: 'unreachable', args: {}, rows: [] }),
-  };
-  expect((await followUrgent(user as unknown as UserSession, 'ops', 7, true)).urgency?.state).toBe(outcome);
-});
+  ['a later repetition of the page reaches nobody: keeps waiting', [[2], []], 'acknowledged'],
+  ['nobody is paged from the start: returns at once', [[]], 'waiting'],
+])(
+  'synod post --wait waits for the acknowledgement of an urgent message only if somebody was paged (%s)',
+  async (_, steps, outcome) => {
+    const states = [...steps.map((called) => ({ state: 'waiting', called })), { state: 'acknowledged' }];
+    let onEvent = (_event: object) => {};
+    const messageAt = async () => {
+      setImmediate(() => onEvent({ type: 'room-event', event: 'urgency' }));
+      return { type: 'message', position: 7, urgency: states.shift() };
+    };
+    const user = {
+      session: { sendQuery: async () => ({ index: 1 }), messageAt },
+      listen: (listener: typeof onEvent) => (onEvent = listener),
+      inTime: (answer: unknown) => answer,
+      done: (answer: unknown) => answer,
+      query: async () => ({ type: 'answer', what: 'unreachable', args: {}, rows: [] }),
+    };
+    expect((await followUrgent(user as unknown as UserSession, 'ops', 7, true)).urgency?.state).toBe(outcome);
+  },
+);

@@ -144,9 +144,12 @@ describe('the address where a process listens', () => {
     ['tcp://localhost:7302', 'tcp://localhost:7302'],
     ['tcp://10.0.0.1:7302', 'tcp://10.0.0.1:7302'],
     ['tcp://[2001:db8::1]:7302', 'tcp://[2001:db8::1]:7302'],
-  ])('is derived from its public address: %s gives %s', (pub, expected) => {
-    expect(listening((config) => Object.assign(server(config, 0), { pub }))[1]).toBe(expected);
-  });
+  ])(
+    'defaults to its public address, or to all interfaces if that address has a host name other than localhost (%s gives %s)',
+    (pub, expected) => {
+      expect(listening((config) => Object.assign(server(config, 0), { pub }))[1]).toBe(expected);
+    },
+  );
 
   test('can be set in the file, if others connect to another address or port', () => {
     const addresses = listening((config) => {
@@ -182,7 +185,7 @@ describe('the address where a process listens', () => {
       (config) => Object.assign(server(config, 1), { pub: 'tcp://a:7304', rep: 'tcp://b:7304' }),
       'servers[1].rep: found "tcp://*:7304", allowed: a unique port to listen on; servers[1].pub has the same',
     ],
-  ])('cannot be %s', (_, change, line) => {
+  ])('is refused with a one-line error if it is %s', (_, change, line) => {
     expect(problems(written(change))).toEqual([line]);
   });
 
@@ -414,7 +417,7 @@ describe('a list of balancers', () => {
       'has both balancer and balancers; keep only the list',
       written((config) => Object.assign(config, { balancers: [one] })),
     ],
-  ])('is refused with the error "%s"', (problem, text) => {
+  ])('is refused with a one-line explanation if it is invalid (%s)', (problem, text) => {
     expect(problems(text)).toEqual([problem]);
   });
 });

@@ -45,7 +45,7 @@ function guessing() {
 
 test('after a few wrong passwords, each further login attempt is delayed longer', async () => {
   const { attempt, machine, taken } = guessing();
-  // Concurrent attempts cannot bypass the count, and only one of them may wait.
+  // Of 100 simultaneous guesses, only the few free attempts and one delayed attempt are checked. The others are rejected unchecked.
   const verdicts = await Promise.all(Array.from({ length: 100 }, () => attempt('alice', 'here')));
   expect(taken()).toEqual([1000]);
   expect(verdicts.filter((verdict) => verdict === 'wrong')).toHaveLength(6);

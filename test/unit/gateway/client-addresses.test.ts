@@ -70,10 +70,13 @@ test.each([
   ['10.1.2.3', 'fe80::1%eth0', 'fe80:0:0:0::/64'],
   ['10.1.2.3', '198.51.100.7, unknown', '127.0.0.1'],
   ['10.1.2.3', undefined, '127.0.0.1'],
-])('a request from %s with X-Forwarded-For: %s is attributed to %s', (remoteAddress, forwarded, address) => {
-  const clientAddresses = new ClientAddresses(['10.0.0.0/8', 'fd00::1'], () => {});
-  expect(clientAddresses.addressOf({ remoteAddress } as Socket, { 'x-forwarded-for': forwarded })).toBe(address);
-});
+])(
+  "X-Forwarded-For determines the client's address only if the request comes from a trusted proxy (peer: %s, header: %s, client: %s)",
+  (remoteAddress, forwarded, address) => {
+    const clientAddresses = new ClientAddresses(['10.0.0.0/8', 'fd00::1'], () => {});
+    expect(clientAddresses.addressOf({ remoteAddress } as Socket, { 'x-forwarded-for': forwarded })).toBe(address);
+  },
+);
 
 test.each([
   ['10.1.2.3', false, 'waits'],
@@ -82,7 +85,7 @@ test.each([
   ['203.0.113.5', true, 'accepted'],
   ['::ffff:127.0.0.1', false, 'accepted'],
 ])(
-  'with a trusted proxy configured, a connection from the address %s (TLS: %s) has the outcome "%s"',
+  'with a trusted proxy configured, a plain-text connection is refused unless it comes from the proxy or loopback (address: %s, TLS: %s, outcome: %s)',
   (remoteAddress, hasTls, wanted) => {
     jest.useFakeTimers();
     const outcome: string[] = [];

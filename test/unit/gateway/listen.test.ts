@@ -169,7 +169,7 @@ test.each([
   ['2001:db8::7', '2001:db8:0:0::/64'],
   ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
 ])(
-  'login attempts from the address %s count toward the rate limit of the address or subnet %s',
+  'login attempts are rate-limited per IPv4 address and per IPv6 /64 subnet (address: %s, counted as: %s)',
   (remoteAddress, origin) => {
     expect(addressOf({ remoteAddress })).toBe(origin);
   },

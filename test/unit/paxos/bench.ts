@@ -1,4 +1,4 @@
-/** A single replica for unit tests, which send it messages and look at its effects. */
+/** A test harness around a single Paxos replica. Tests deliver messages to the replica, and inspect the effects that it returns. */
 import { seededRandom } from '../../../src/lib/prng';
 import type { Ballot } from '../../../src/paxos/ballot';
 import type { Ignored } from '../../../src/paxos/context';

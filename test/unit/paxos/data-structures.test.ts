@@ -124,7 +124,7 @@ describe("a replica's durable state", () => {
     expect(memory.takeWrite().state?.vector).toEqual([1, 2, 0]);
   });
 
-  test('remembers the highest ballot and the vote count that it has seen from a peer, until that peer recovers from data loss as a new incarnation', () => {
+  test('keeps, for each peer, the highest ballot and the number of votes seen from it, and resets them when that peer recovers from data loss', () => {
     const memory = new Memory(0, 3, undefined);
     memory.become('new', 1);
     memory.merge([0, 2, 0]);

@@ -364,7 +364,7 @@ describe('a leader', () => {
     expect(bench.replica.view()).toMatchObject({ role: 'follower', leader: 0 });
   });
 
-  test('gets heartbeat replies without a ballot from a server that may not vote, so they do not count toward its majority', () => {
+  test('cannot count a server that may not vote toward its majority, because that server answers heartbeats without a ballot', () => {
     const bench = new Bench({ state: { standing: 'recovering' } });
     expect(sent(bench.step(2, heartbeat(1, 2)), 'Alive')).toMatchObject([{ ballot: NO_BALLOT }]);
   });

@@ -119,8 +119,8 @@ export function act(cluster: Cluster, action: Action): void {
 }
 
 /**
- * Restores a server's disk from its backup while all other servers are healthy. With a second fault at the same time, there
- * might be no peer left that remembers the votes which the restored server has forgotten.
+ * Rolls a server's disk back to its backup, but only while all other servers are healthy. The server detects the rollback by asking its
+ * peers which of its votes they have seen. With a second fault at the same time, no peer might be left that remembers those votes.
  */
 function rollBack(cluster: Cluster, node: Node): void {
   if (!node.saved || cluster.f === 0) return;
@@ -137,13 +137,16 @@ function rollBack(cluster: Cluster, node: Node): void {
   cluster.runUntil(vote, 2000);
 }
 
-/** Starts a server. In half of the cases it first receives the messages to its earlier processes, when they can do most harm. */
+/**
+ * Starts a server. In half of the cases, old messages that were sent to its earlier processes are delivered again right away, because a
+ * starting server is the most likely to mistake them for current ones.
+ */
 function start(cluster: Cluster, node: Node): void {
   cluster.start(node.id);
   if (cluster.random.next() < 0.5) cluster.redeliver(node.id);
 }
 
-/** All connections to the leader seem to close, so that several servers stand for election at about the same time. */
+/** Tells the servers that their connections to the leader have closed, so that several of them start an election at about the same time. */
 function doubtLeader(cluster: Cluster): void {
   const leader = cluster.leader();
   if (!leader) return;

@@ -49,13 +49,16 @@ test.each([
       [0, 2, 3, 5],
     ],
   ],
-])('lost committed rounds are fetched from peers, and a leader is elected among %s', (_, gaps) => {
-  const cluster = filled();
-  cluster.crash(3);
-  for (const [at, rounds] of gaps.entries()) cluster.damage(at + 1, ...rounds);
-  for (const at of gaps.keys()) cluster.start(at + 1);
-  expectToCommit(cluster);
-});
+])(
+  'servers that have each lost some committed rounds fetch them from each other, and then elect a leader (%s)',
+  (_, gaps) => {
+    const cluster = filled();
+    cluster.crash(3);
+    for (const [at, rounds] of gaps.entries()) cluster.damage(at + 1, ...rounds);
+    for (const at of gaps.keys()) cluster.start(at + 1);
+    expectToCommit(cluster);
+  },
+);
 
 test('a wiped server recovers even if both of its peers have lost a committed round', () => {
   const cluster = filled();

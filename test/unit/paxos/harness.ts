@@ -105,7 +105,10 @@ export class Node {
   promisedAloud: Ballot = NO_BALLOT;
   /** For each round, the ballot of the last vote that this server has sent. */
   votedAloud = new Map<number, Ballot>();
-  /** The highest incarnation in which this server was allowed to vote, both as of now and as of its last wipe. */
+  /**
+   * The highest incarnation (a number that grows with each data loss) in which this server was allowed to vote. `wipedIncarnation` is the
+   * value that this had when the server last lost its disk.
+   */
   voterIncarnation = 0;
   wipedIncarnation = 0;
 
@@ -131,7 +134,10 @@ export class Cluster {
   readonly chosen = new Map<number, string>();
   /** The proposed value for each round and ballot. Paxos allows only one value for each such pair. */
   private readonly proposed = new Map<string, string>();
-  /** The servers that voted in each round and ballot. They are not checked once a server has lost its data, and its votes with it. */
+  /**
+   * The servers that voted in each round and ballot. The harness stops checking these votes once any server has lost its disk, because
+   * that server's votes are lost too.
+   */
   private readonly votes = new Map<string, Set<number>>();
   private everForgot = false;
   readonly random: Random;
@@ -247,7 +253,11 @@ export class Cluster {
     this.everForgot = true;
   }
 
-  /** Snapshots the fraction `snapshotShare` of the newly applied rounds, and truncates the fraction `cutShare` of the log before it. */
+  /**
+   * Takes a snapshot and truncates the log.
+   * @param snapshotShare which fraction (0 to 1) of the rounds applied since the last snapshot the new snapshot includes
+   * @param cutShare which fraction (0 to 1) of the log rounds that the snapshot covers is removed from the log
+   */
   cutLog(id: number, snapshotShare = 1, cutShare = 1): void {
     const node = this.node(id);
     if (!node.replica) return;
@@ -524,7 +534,7 @@ export class Cluster {
     const key = `${round} ${showBallot(ballot)}`;
     const text = textOf(value);
     const before = this.proposed.get(key) ?? text;
-    // A single server leads before its promise is durable, so it may use the same ballot again after a crash.
+    // In a one-server cluster, the server leads before its promise is on disk. After a crash it may reuse the ballot for another value.
     const alone = this.servers.length === 1;
     invariant(
       alone || before === text,

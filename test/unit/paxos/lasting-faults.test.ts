@@ -46,7 +46,7 @@ test('a server that cannot catch up stores only a bounded amount of newer rounds
 
 describe('an overloaded server', () => {
   test.each(['leader', 'follower'])(
-    'that is a %s applies no new rounds while the other servers continue, and catches up later',
+    'applies no new rounds while the other servers continue, and catches up later (its role: %s)',
     (role) => {
       const cluster = healthy(3, 1);
       const slow = cluster.living.find(({ replica }) => replica?.view().role === role)!;

@@ -42,7 +42,7 @@ test.each([
   ['starting', 'first', 'second'],
   ['recovering', 'second', 'second'],
 ])(
-  'a server that has consented to a membership change votes at once only if it was neither restarted nor wiped since (status "%s" with its %s disk and %s process)',
+  'a server that has consented to a membership change votes at once only if it was neither restarted nor wiped since (status: %s, disk: %s, process: %s)',
   (standing, disk, process) => {
     const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
     bench.step(2, TOLD);

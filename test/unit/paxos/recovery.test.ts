@@ -46,7 +46,7 @@ describe('a server with an empty disk', () => {
     expect(requestsTo(bench.flush(), 'Recover')).toContain(3);
   });
 
-  test('counts as new if no peer knows it, and votes once all peers have stored its incarnation number', () => {
+  test('counts as a new server if no peer has a record of it, and votes once all peers have stored its incarnation number', () => {
     const bench = new Bench({ empty: true });
     bench.step(2, told(0, [0, 1, 0], { standing: 'new' }));
     expect(stateOf(bench)).toBeUndefined();
@@ -389,7 +389,7 @@ describe('when too many servers have lost their data,', () => {
     expect(halts[0]?.reason).not.toMatch(/\n/);
   });
 
-  test('a recovering server does not halt after the first set of replies that says so, because those replies may be outdated', () => {
+  test("a recovering server does not halt the first time that its peers' replies show too many lost disks, because those replies may be outdated", () => {
     const bench = recovering();
     bench.step(2, lost());
     bench.step(3, told(2, [2, 2, 1]));
@@ -584,7 +584,7 @@ describe('a server that starts with its data', () => {
     },
   );
 
-  test('can learn from a peer the ballot of a Prepare that the server itself sent before its restart', () => {
+  test('is told by each peer the highest ballot in which it has sent that peer a Prepare, so that it can detect a rolled-back disk', () => {
     const bench = new Bench();
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));

@@ -2,19 +2,24 @@
  * Runs the scenario files in `scenarios/`. Each block in a file has commands, a line of dashes, and the expected trace.
  * `SYNOD_REWRITE=1 npx jest test/unit/paxos/scenarios` records the traces again; review the diff afterwards. The commands are:
  *
- *   cluster N [seed]        N servers with empty disks, not started        start ID…   their processes start
- *   elect                   run until all servers follow one leader        run MS      let time pass
- *   propose ID TEXT         a client of that server sends a command        state       a line for each server, what is
- *                                                                                      not committed in brackets
- *   crash ID                its process crashes; unfinished writes are lost; `start` starts it again from its disk
- *   forget ID               its process crashes and loses its disk
- *   save ID, rollback ID     makes a backup of its disk; its process crashes, and the disk is restored from the backup
- *   snapshot ID             it takes a snapshot of everything that it applied, and cuts its log there
- *   pause ID, resume ID     its process is paused; messages wait meanwhile
- *   cut A B, isolate ID     all messages from A to B get lost; all messages from and to ID
- *   lose TYPE [A B]         messages of this type get lost (from A to B)   heal        ends cut, isolate and lose
- *   connection A B down|up  the transport of A reports that its connection to B closed or opened
- *   trace all|brief|off     which messages are shown: brief leaves out heartbeats, their answers, and votes
+ *   cluster N [seed]        creates N servers with empty disks, without starting them
+ *   start ID…               starts these servers from their disks
+ *   elect                   runs until all servers follow one leader
+ *   run MS                  lets time pass
+ *   propose ID TEXT         makes a client of this server send a command
+ *   state                   prints one line for each server, with its uncommitted values in brackets
+ *   crash ID                crashes the server, which loses its unfinished writes
+ *   forget ID               crashes the server and wipes its disk
+ *   save ID                 makes a backup of the server's disk
+ *   rollback ID             crashes the server and restores its disk from that backup
+ *   snapshot ID             makes the server snapshot everything that it has applied, and truncate its log there
+ *   pause ID, resume ID     pauses or resumes the server; messages to a paused server wait
+ *   cut A B                 drops all messages from A to B
+ *   isolate ID              drops all messages from and to the server
+ *   lose TYPE [A B]         drops the messages of this type, optionally only those from A to B
+ *   heal                    ends the effects of `cut`, `isolate` and `lose`
+ *   connection A B down|up  makes the transport of A report that its connection to B has closed or opened
+ *   trace all|brief|off     chooses which messages are printed; `brief` leaves out heartbeats, their replies, and votes
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

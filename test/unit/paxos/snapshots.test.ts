@@ -51,8 +51,9 @@ function expectWhole(cluster: Cluster): void {
 
 describe('no chosen value is lost', () => {
   /**
-   * This sequence could lose a round. The leader and one follower choose a value while the other servers are cut off. The leader
-   * truncates its log, and the follower loses its disk. Then the leader crashes, and the others ask that follower for its votes.
+   * This sequence could lose a chosen value. The leader and one follower choose the value while the other servers are cut off. The leader
+   * truncates its log, and the follower loses its disk, so the value remains only in the leader's snapshot. Then the leader crashes. If the
+   * follower voted again without that snapshot, the remaining servers could choose a different value for the same round.
    */
   test('when logs are truncated, a server is wiped and the leader changes, in any order', () => {
     for (const seed of seeds(150)) {

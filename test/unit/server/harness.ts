@@ -21,7 +21,7 @@ import { memoryDatabase } from '../store/search/in-memory';
 
 export const LIMITS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 
-/** Rate limits that are too high to be reached. They are the default, and tests of rate limiting override them. */
+/** Rate limits for posts that no test reaches. The harness uses them by default, and tests of rate limiting pass lower ones. */
 export const FAST = { postsPerSecond: 1_000_000, postBurst: 1_000_000 };
 
 export class ServerHarness {

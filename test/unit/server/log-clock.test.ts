@@ -146,9 +146,9 @@ describe.each([
   });
 });
 
-describe.each([1, 3])('when the clocks of a majority of %d servers jump', (count) => {
+describe.each([1, 3])("if a majority of the servers' wall clocks jump (cluster size: %d),", (count) => {
   test.each([60 * DAY_MS, -60 * DAY_MS])(
-    "by %d ms, message timestamps follow the jump, but the log's monotonic time does not",
+    "message timestamps follow the jump, but the log's monotonic time does not (jump: %d ms)",
     (aheadMs) => {
       const cluster = new Cluster(count);
       const set = (ms: number) => {

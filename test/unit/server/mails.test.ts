@@ -205,14 +205,17 @@ describe('unread messages', () => {
     ['was deleted', ANN, { type: 'delete', room: 'lobby', index: 1 }],
     ['is in a room from which the recipient was kicked', ANN, { type: 'kick', room: 'lobby', who: 'bob', text: '' }],
     ['arrived before the recipient turned off mail about unread messages', BOB, { type: 'mail-unread', on: false }],
-  ])('are mailed without a message that %s', (_, who, command) => {
-    const story = Story.withMailMethod(UNREAD).does(ANN, say('@bob one'), direct('two'));
-    story.mails();
-    const mails = story.does(who, command).passMinutes(15.1).mails();
-    expect(mails.flatMap(({ text }) => text.match(/\bone|two/g))).toEqual(
-      command.type === 'mail-unread' ? [] : ['two'],
-    );
-  });
+  ])(
+    "are left out of the mail if they no longer need the recipient's attention (the message %s)",
+    (_, who, command) => {
+      const story = Story.withMailMethod(UNREAD).does(ANN, say('@bob one'), direct('two'));
+      story.mails();
+      const mails = story.does(who, command).passMinutes(15.1).mails();
+      expect(mails.flatMap(({ text }) => text.match(/\bone|two/g))).toEqual(
+        command.type === 'mail-unread' ? [] : ['two'],
+      );
+    },
+  );
 
   test("are mailed only after the recipient's notification pause has ended", () => {
     const story = Story.withMailMethod(UNREAD, { type: 'pause', minutes: 17 }).does(ANN, direct('one'));
@@ -273,7 +276,7 @@ describe("a member's e-mail address", () => {
     [undefined, '', /^You get no more mail/],
     [false, ADDRESS, /^Your mail still goes/],
   ])(
-    'is removed with the device that set it, unless that device is declared not stolen, and the member gets a notice (stolen: %s, address afterwards: "%s")',
+    'is removed together with the device that set it, unless the member declares that device not stolen (stolen: %s, address afterwards: "%s")',
     (stolen, email, notice) => {
       const story = new Story().addsToBob('invite').confirms(BOBS_PHONE);
       story.does(BOB, { type: 'remove-device', device: '*', stolen });

@@ -94,10 +94,10 @@ test('conversations with an unreadable history do not prevent the leader from ch
 });
 
 test.each([
-  ['a recent message does not expire', NOW, 1],
-  ['an expired message expires together with that message', 2, 3],
+  ['the next message is recent', NOW, 1],
+  ['the next message has expired', 2, 3],
 ])(
-  'under a retention limit, a message whose time is unknown because of disk damage and that comes before %s',
+  'a message whose timestamp was lost to disk damage expires only when the next readable message does (%s)',
   (_, time, floor) => {
     const room = conversationKey(personKey(1), personKey(2));
     const events = new Events(0);

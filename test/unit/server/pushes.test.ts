@@ -83,24 +83,24 @@ const level = (to: CommandOf<'level'>['level'], room = 'lobby'): Command => ({ t
 const read = (index: number): Command => ({ type: 'read', room: 'lobby', index });
 const MESSAGES = [say('hello'), say('Bob: look'), say('bobby `bob`'), direct('psst')];
 
-describe('a message causes a push notification', () => {
+describe('the push notification for a new message', () => {
   test.each([
     ['mentions', ['lobby: Bob: look', '@ann: psst']],
     ['all', ['lobby: hello', 'lobby: Bob: look', 'lobby: bobby `bob`', '@ann: psst']],
     ['muted', ['@ann: psst']],
-  ] as const)('once, if it matches the notification level %s', (to, pushed) => {
+  ] as const)("is sent once, and only if the message matches the recipient's notification level (%s)", (to, pushed) => {
     const story = new Story().does(BOB, level(to), say('I am bob')).does(ANN, ...MESSAGES);
     expect([story.pushes(), story.pushes()]).toEqual([pushed, []]);
   });
 
-  test('unless its conversation is muted, its author is ignored, or it predates the subscription', () => {
+  test('is not sent if the conversation is muted, the author is ignored, or the message is older than the push subscription', () => {
     const muted = new Story().does(ANN, direct('one')).does(BOB, level('muted', '@ann')).does(ANN, direct('bob!'));
     const ignoring = new Story().does(BOB, { type: 'ignore', nick: 'ann', on: true }).does(ANN, ...MESSAGES);
     const late = new Story('none').does(ANN, ...MESSAGES).does(BOB, subscribing('phone'));
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });
 
-  test('only once if an edit adds a mention, and for a thread reply only if the recipient follows the thread', () => {
+  test('is sent only once if an edit adds a mention, and is sent for a thread reply only if the recipient follows the thread', () => {
     const edit = (text: string): Command => ({ type: 'edit', room: 'lobby', index: 1, text });
     const reply = { ...say('yes'), target: 1, inRoom: false };
     const story = new Story().does(BOB, level('all')).does(ANN, say('hi'), reply);
@@ -110,13 +110,13 @@ describe('a message causes a push notification', () => {
     expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
   });
 
-  test('for @here only while the recipient is online', () => {
+  test('is sent for an @here mention only while the recipient is online', () => {
     const story = new Story().does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
   });
 
-  test('with its current text, but not if the message was deleted or the recipient has left the room', () => {
+  test('has the latest edit of the text, and is not sent if the message was deleted or the recipient has left the room', () => {
     const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2'), say('@bob 3'));
     story.pushes();
     story.does(ANN, { type: 'edit', room: 'lobby', index: 1, text: 'better' });
@@ -127,7 +127,7 @@ describe('a message causes a push notification', () => {
     expect(story.active(false).pushes()).toEqual(['other 1', 'other 3']);
   });
 
-  test('only after a notification pause has expired or was cancelled', () => {
+  test('is held back while the recipient has paused notifications, and is sent when the pause expires or is cancelled', () => {
     const story = new Story().does(BOB, { type: 'pause', minutes: 1 }).does(ANN, direct('one'));
     expect(story.pushes()).toEqual([]);
     expect(
@@ -141,7 +141,7 @@ describe('a message causes a push notification', () => {
     expect(story.does(BOB, { type: 'pause', minutes: 0 }).pushes()).toEqual(['@ann: two']);
   });
 
-  test('that is retried with growing delays after a failure, until the push service reports the subscription as gone', () => {
+  test('is retried with growing delays after a failure, until the push service reports the subscription as gone', () => {
     const story = new Story().does(ANN, say('@bob'));
     const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);
     expect(tries).toEqual([1, 0, 1, 0, 1]);
@@ -206,24 +206,27 @@ describe('access control for push notifications', () => {
   });
 });
 
-describe('while the recipient is active on a device, a push notification waits', () => {
+describe('while the recipient is active on a device, a push notification', () => {
   test.each<[string, (story: Story) => unknown]>([
     ['has been idle for a while', (story) => story.pass(ACTIVE_MS)],
     ['has walked away from a screen that goes dark only much later', (story) => story.pass(ACTIVE_MS).active(false)],
     ['closes the chat', (story) => story.does(BOB, { type: 'close' })],
-  ])('until the person %s, even if their client has marked the message read automatically', (_, goes) => {
-    const story = new Story().active().does(ANN, say('@bob')).does(BOB, read(1));
-    expect([story.pushes(), story.sendQuery().againMs !== undefined]).toEqual([[], true]);
-    goes(story);
-    expect(story.pushes()).toEqual(['lobby: @bob']);
-  });
+  ])(
+    'is held back even if the client has marked the message as read automatically, and is sent once the recipient %s',
+    (_, goes) => {
+      const story = new Story().active().does(ANN, say('@bob')).does(BOB, read(1));
+      expect([story.pushes(), story.sendQuery().againMs !== undefined]).toEqual([[], true]);
+      goes(story);
+      expect(story.pushes()).toEqual(['lobby: @bob']);
+    },
+  );
 
-  test('until the recipient puts the device away, and is dropped if the message was already on the screen', () => {
+  test('is held back until the recipient puts the device away, and is dropped if the message was already on the screen', () => {
     const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2')).does(BOB, read(1));
     expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: @bob 2']]);
   });
 
-  test('and is never sent if the recipient reads the message', () => {
+  test('is held back, and is never sent if the recipient then reads the message', () => {
     const story = new Story().active().does(ANN, say('@bob'));
     story.pushes();
     story.does(BOB, read(1)).active().pass(ACTIVE_MS);

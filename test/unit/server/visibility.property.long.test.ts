@@ -353,7 +353,10 @@ class Scene {
     }
   }
 
-  /** Subscribes to each room's member list and each account's profile, whose results the server shares, and to some personal queries. */
+  /**
+   * Subscribes a device to each room's member list, each account's profile, and some queries about the device's own account. The server
+   * computes member lists and profiles once for all subscribers, so they could leak from one subscriber to another.
+   */
   private subscribe({ number }: Device): void {
     const calls = [
       ...(['own-settings', 'levels', 'threads', 'rooms'] as const).map((what) => queryOf(what)),
@@ -480,7 +483,7 @@ class Scene {
   private open(nick: string, secret: string): void {
     const { server, devices } = this;
     const device = { number: devices.length + 1, nick, sent: 0 };
-    // Checks the messages to earlier devices before the new device replaces them.
+    // Checks for leaks in what the server has sent so far, while the devices that received it are still the account's current ones.
     this.check(server.told.splice(0));
     devices.push(device);
     server.assign(device.number);
@@ -496,7 +499,8 @@ class Scene {
       this.sends(this.gateway, { type: 'mail-code', id: letter?.id ?? 0, hash: code('mailed') });
       this.sends(device, { type: 'confirm-mailbox', code: 'mailed' });
     }
-    // An event consumer makes the server remember the account's past memberships for replays, so it is one more way to leak.
+    // For an account with an event consumer, the server remembers which rooms the account has left, so that it can replay their events.
+    // That is one more way in which data could leak, so each account gets a consumer.
     this.sends(device, { type: 'add-consumer', name: 'main' });
   }
 

@@ -101,7 +101,7 @@ describe('notifications, the inbox and typing indicators', () => {
     (text, level, count) => {
       const story = away().hear(...(level ? [levels(level)] : []), said(text));
       expect(ofType(story, 'notify')).toHaveLength(count);
-      // The list of rooms appears with a second room.
+      // The room list, whose unread count is checked next, is shown only if there are at least two rooms. This message opens a second one.
       story.hear(message({ room: '@carol', nick: 'carol' }));
       expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
     },

@@ -34,7 +34,7 @@ test.each([
   ['\u{16fe0}\u{17000}\u{18b00}\u{1b002}\u{1b170}', '\u{16fe0}\u{17000}\u{18b00}\u{1b002}\u{1b170}', 10],
   ['☰䷀㉈𝌀', '☰䷀㉈𝌀', 8],
 ])('the text %s is displayed as %s, which is %i terminal cells wide', (text, expected, cells) => {
-  // Only the first few combining marks are kept, and NFC may merge one into the letter.
+  // Long texts are not compared exactly: only their first few combining marks are kept, and NFC may merge one of those into its letter.
   const shown = normalizeWidth(text);
   expect(cellsOf(shown)).toBe(cells);
   expect(shown.normalize('NFD').length).toBeLessThanOrEqual(expected.normalize('NFD').length + 1);
@@ -62,9 +62,12 @@ test.each([
   ['hello', 0, ''],
   ['漢字', 3, '漢…'],
   ['漢字', 2, '…'],
-])('truncates %s to %i cells as %s', (text, width, expected) => {
-  expect(truncate(text, width)).toBe(expected);
-});
+])(
+  'truncating a text to a width in terminal cells ends it with an ellipsis if it does not fit (text: %s, width: %i, result: %s)',
+  (text, width, expected) => {
+    expect(truncate(text, width)).toBe(expected);
+  },
+);
 
 test('padTo pads or truncates any text to exactly the given width', () => {
   fc.assert(

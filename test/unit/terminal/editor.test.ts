@@ -175,7 +175,7 @@ test('Up and Down move between the rows of a draft in the same column, and from 
   const editor = pressed({ ...line(`${wide}\nab\nabcdef|`), history: ['earlier'], historyAt: 1 }, 'left');
   expect(shown(pressed(editor, 'up'))).toBe(`${wide}\nab|\nabcdef`);
   expect(shown(pressed(editor, 'up', 'down'))).toBe(`${wide}\nab\nabcde|f`);
-  // The first line wraps into rows of 20 and 5 characters.
+  // The first line's 25 wide characters wrap into rows of 20 and 5, so the second Up moves the cursor into the row of 5.
   expect(shown(pressed(editor, 'up', 'up'))).toBe(`${'漢'.repeat(22)}|漢漢漢\nab\nabcdef`);
   expect(shown(pressed(editor, 'up', 'up', 'up'))).toBe(`漢漢|${'漢'.repeat(23)}\nab\nabcdef`);
   expect(shown(pressed(editor, 'up', 'up', 'up', 'up'))).toBe('earlier|');
@@ -349,7 +349,7 @@ describe('for any sequence of keys', () => {
   test('cutting to the start or end of the line and pasting it back changes nothing', () => {
     fc.assert(
       fc.property(text, text, fc.constantFrom('C-u', 'C-k'), (one, other, kill) => {
-        // Removing a line break may merge the graphemes on both sides of it.
+        // Line breaks are removed first, because cutting one could merge the graphemes on both sides of it, and so move the cursor.
         const whole = (one + other).replaceAll('\n', '');
         const editor: Editor = { ...EMPTY_EDITOR, ...draftOf(whole, one.length) };
         expect(textOf(pressed(editor, kill, 'C-y'))).toBe(textOf(editor));

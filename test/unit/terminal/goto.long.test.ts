@@ -385,7 +385,7 @@ test('a user who switches rooms while /goto is pending stays in the new room', (
   story.answer('jump', { type: 'history', room: 'lobby', messages: messages(260, 359), more: true });
   expect(story.current).toBe('dev');
   expect(story.notices.at(-1)).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
-  // The pane has gained the row of the notice.
+  // Switching rooms dismisses the notice, so the message pane has one more row.
   expect(rows(story.press('M-1'))[2]).toBe(' ▸ line 300');
 });
 

@@ -27,7 +27,7 @@ const OSC = [
   ...['9;a notification', '777;notify;a;b', '52;c;Y2xpcGJvYXJk', '7;file://host/', '10;#fff', '11;?', '12;red'],
   ...['104', '110', '133;A', '1337;SetMark', '99;i=1;hi', '22;pointer'],
 ];
-/** Device control strings, and the other strings. */
+/** Device control strings (DCS), and the other escape sequences that carry a string up to a terminator. */
 const STRINGS = [
   `${ESC}Pq#0;2;0;0;0~~@@vv${ST}`,
   `${ESC}Pq no end`,
@@ -131,7 +131,7 @@ const BREAKS = [
 ];
 
 const LONG_BYTES = DEFAULT_LIMITS.textBytes;
-/** As long as a post may be: more than two screens. */
+/** Texts of the maximum length of a message, each of which fills more than two screens. */
 export const LONG: readonly string[] = [
   'x'.repeat(LONG_BYTES),
   '漢'.repeat(LONG_BYTES / 3),

@@ -22,7 +22,7 @@ interface TextSite {
   readonly tell: (story: Story, text: string) => void;
   /** Whether the text appears in the message pane, where it may take any number of rows. */
   readonly isSaid?: true;
-  /** Other cells that the text may change in the wide window. */
+  /** Returns whether the text may change this cell outside the message pane in the wide window, such as the title row for a room name. */
   readonly own?: (row: number, column: number) => boolean;
   /** Whether the text is in the input, where it moves the cursor. */
   readonly isTyped?: true;
@@ -56,7 +56,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   },
   'the current room name': {
     own: (row, column) => row === 0 || row === 22 || (row === 3 && column < CONVERSATION.from - 1),
-    // Later messages go to the room with this name.
+    // Makes the room with the hostile name the current one, so that the messages that the test posts afterwards go there.
     tell: (story, text) => {
       story.hear(message({ room: `x${text}`, index: 1, position: 3 }));
       story.change({ current: story.rooms.at(-1) ?? story.chat.current });
@@ -64,7 +64,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
   },
   'a connection error': {
     own: (row) => row === 1,
-    // The banner shows the reason only while the first connection fails.
+    // The banner shows the server's reason only during the first connection attempt, so the window is put back into that state.
     tell: (story, reason) => {
       story.change({ connecting: { what: 'connecting', until: 0 } });
       story.hear({ type: 'status', state: 'waiting', server: 0, reason });
@@ -96,7 +96,7 @@ const PLACES: Readonly<Record<string, TextSite>> = {
         before: 0,
       }),
   },
-  // The draft is never empty, because the status line's hint depends on that.
+  // An "x" is typed first, because the status line shows a different hint for an empty draft, which would count as a changed cell.
   'a draft': { isTyped: true, tell: (story, text) => story.type('x').happen({ type: 'paste', text, time: TIME }) },
 };
 
@@ -158,7 +158,7 @@ async function calmScreens(place: TextSite, size: Size): Promise<readonly Calm[]
     () => 'w'.repeat(WORD),
   );
   const screens: Calm[] = [];
-  // Include a one-letter text, which may fit into a row where longer ones wrap.
+  // The reference texts include a single letter, because it may fit at the end of a row where every longer text would wrap.
   for (const text of ['c', 'calm', ...words.map((_, at) => words.slice(0, at + 1).join(' '))]) {
     shown.story = around(place, text, size);
     shown.paint();
@@ -217,7 +217,8 @@ async function checkAll(place: TextSite, size: Size, texts: readonly string[]): 
     shown.story = around(place, text, size);
     shown.paint();
     const found = await shown.screen.allCells();
-    // If the text fills the screen, several reference screens match.
+    // The screen is compared with the reference screens (drawn with harmless text) that have the same layout. There can be several of those
+    // if the text fills the whole screen.
     const to = goesOnAt(found);
     const status = statusAt(found);
     const alike = calm.filter((screen) => screen.to === to && screen.status === status);

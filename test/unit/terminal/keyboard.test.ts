@@ -54,7 +54,7 @@ test('mouse clicks, drags and scrolling are decoded in both terminal encodings',
   const { keyboard, heard } = keyboardOf(terminal);
   keyboard.start();
   terminal.write('a\u001b[<0;10;20M\u001b[<0;11;20m\u001b[<0;10;20M\u001b[<0;15;20m\u001b[<64;1;2M\u001b[<65;1;2Mb');
-  // The right button, and the left one with Ctrl, which opens links in many terminals.
+  // These are a right click and a Ctrl-click. Many terminals open a link on Ctrl-click themselves, so the window must ignore it.
   terminal.write('\u001b[<2;1;1M\u001b[<2;1;1m\u001b[<16;1;1M\u001b[<16;1;1m');
   terminal.write('\u001b[M *4\u001b[M#*4\u001b[M`!"c');
   terminal.write('\u001b[200~\u001b[<0;1;1M\u001b[<0;1;1md\u001b[201~');
@@ -162,16 +162,19 @@ describe.each(Object.entries(RECORDED))('the input recorded from %s', (_, record
     ['an empty input', ''],
     ['a draft', 'lunch?'],
     ['suggestions', '/'],
-  ])('for the wheel, with mouse reporting off, scrolls the messages and leaves %s unchanged', (_, draft) => {
-    const story = Story.online().enter('earlier');
-    story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at })));
-    story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } }).type(draft);
-    const before = inputRows(story);
-    // A touchpad sends the arrows one by one.
-    read([...arrows, ...arrows.join('').split(/(?=.[[O])/)], 300, story);
-    expect([inputRows(story), story.state.edits, story.chat.menu]).toEqual([before, [], undefined]);
-    expect(story.chat.current.scrolled !== undefined).toBe(arrows.length > 0);
-  });
+  ])(
+    'for the mouse wheel, which sends arrow keys while mouse reporting is off, scrolls the messages and does not change the input (%s)',
+    (_, draft) => {
+      const story = Story.online().enter('earlier');
+      story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 2 + at })));
+      story.change({ preferences: { ...story.chat.preferences, mouse: 'off' } }).type(draft);
+      const before = inputRows(story);
+      // A mouse wheel sends several arrow keys in one read, whereas a touchpad sends them one by one. Both forms are tested.
+      read([...arrows, ...arrows.join('').split(/(?=.[[O])/)], 300, story);
+      expect([inputRows(story), story.state.edits, story.chat.menu]).toEqual([before, [], undefined]);
+      expect(story.chat.current.scrolled !== undefined).toBe(arrows.length > 0);
+    },
+  );
 });
 
 test.each([

@@ -45,7 +45,7 @@ describe('a notice', () => {
     ['closes a thread', (story) => story.press('M-o'), ({ chat }) => chat.thread],
     ['deselects a message', (story) => story.press('C-up'), ({ room }) => room.highlighted],
     ['hides the warning about missing messages', (story) => story.hear(MISSING), ({ chat }) => chat.discontinuity],
-  ])('that shows a secret is not dismissed by an Esc that %s', (_, open, opened) => {
+  ])('that shows a secret stays on screen if the user presses Esc for another purpose (Esc %s)', (_, open, opened) => {
     const story = open(Story.online().hear(message({}))).hear(SECRET);
     expect(opened(story)).toBeDefined();
     expect([opened(story.press('escape')), kinds(story)]).toEqual([undefined, ['secret']]);

@@ -55,25 +55,28 @@ test.each([
   [1, 9, 1, 9],
   [1000, 500, 1000, 500],
   [1001, 501, 1000, 500],
-])('a terminal that reports %i × %i gets a window of %i × %i', (columns, rows, ...expected) => {
-  const { painter, screen } = new Shown(Story.online({ columns, rows }), { columns: 80, rows: 24 });
-  const sizes = [painter.size];
-  painter.onResize(() => sizes.push(painter.size));
-  for (const size of [
-    { columns, rows },
-    { columns: 40, rows: 12 },
-  ]) {
-    Object.assign(screen.output, size);
-    screen.output.emit('resize');
-  }
-  const later = { columns: expected[0], rows: expected[1] };
-  const last = { columns: 40, rows: 12 };
-  expect(sizes).toEqual([{ columns: 80, rows: 24 }, later, last]);
-  Object.assign(screen.output, { columns, rows });
-  const atOnce = new Painter({ output: screen.output, unicode: true, links: true });
-  expect(atOnce.size).toEqual(later);
-  atOnce.destroy();
-});
+])(
+  "the window takes the terminal's size up to a maximum, and 80 × 24 if the size is unusable (reported: %i × %i, used: %i × %i)",
+  (columns, rows, ...expected) => {
+    const { painter, screen } = new Shown(Story.online({ columns, rows }), { columns: 80, rows: 24 });
+    const sizes = [painter.size];
+    painter.onResize(() => sizes.push(painter.size));
+    for (const size of [
+      { columns, rows },
+      { columns: 40, rows: 12 },
+    ]) {
+      Object.assign(screen.output, size);
+      screen.output.emit('resize');
+    }
+    const later = { columns: expected[0], rows: expected[1] };
+    const last = { columns: 40, rows: 12 };
+    expect(sizes).toEqual([{ columns: 80, rows: 24 }, later, last]);
+    Object.assign(screen.output, { columns, rows });
+    const atOnce = new Painter({ output: screen.output, unicode: true, links: true });
+    expect(atOnce.size).toEqual(later);
+    atOnce.destroy();
+  },
+);
 
 test('a plain message is written without escape sequences inside it', async () => {
   const shown = new Shown(
@@ -216,7 +219,7 @@ test('without colours, the red warning banner is drawn in reverse video', async 
   expect((await cells(coloured)).flat().every((cell) => colourless.test(cell))).toBe(false);
   for (const cell of (await cells(plain)).flat()) assert.match(cell, colourless);
   expect((await plain.screen.cells(1))[1]).toMatch(/^R -1 -1 [1-9]\d* [1-9]/);
-  // This room has a mention. Without colours, bold red becomes bold.
+  // Row 3 of the room list is a room with a mention. Its `@` marker is normally bold red, and must be plain bold without colours.
   expect((await plain.screen.cells(3))[3]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);
 });
 

@@ -19,7 +19,7 @@ const SHORTCUTS = Object.values(KEYS)
   .map((name): [string, string, string[]] => {
     if (name.startsWith('F')) return [name, SEQUENCES[name] ?? '', [CTRL_X, name.slice(1)]];
     const bytes = SEQUENCES[name.slice(4)] ?? name.slice(4).toLowerCase();
-    // Ctrl-X has no equivalent for Alt with a room's number, so Ctrl-K finds the room by name.
+    // Alt-1 to Alt-9 switch rooms and have no Ctrl-X form. Their replacement is Ctrl-K, the quick switcher, followed by the room's name.
     return [name, `\u001b${bytes}`, bytes === '1' ? [...'\u000blobby\r'] : [CTRL_X, bytes]];
   });
 
@@ -38,7 +38,7 @@ const SCENES = [
 
 function outcome(story: Story, sequences: readonly string[]): unknown {
   for (const sequence of sequences) story.happen({ type: 'key', key: keyOf(sequence) as Key, time: TIME });
-  // Ctrl-K also asks the server for names.
+  // Ctrl-K opens the quick switcher, which sends a `directory` query. Alt-number sends none, so that query is left out of the comparison.
   const effects = story.effects().filter((effect) => !JSON.stringify(effect).includes('directory'));
   return [view(story.state, UNICODE_GLYPHS), effects];
 }

@@ -141,13 +141,16 @@ test.each([
   ['bobby', '@Bob Ok', '@bob '],
   ['bobby', '@bob ok', '@bob ok'],
   ['bobby', 'me@oka', 'me@oka'],
-])('when the user bob has the display name %s, Tab completes the input %j to %j', (name, typed, completed) => {
-  const { story, server, screen } = inLargeRoom();
-  server.bob = { ...BOB, name, realName: 'Bob Okafor' };
-  story.hear(message({ nick: 'bob', author: 2, index: 1 })).type(typed);
-  screen();
-  expect(story.press('tab').chat.current.draft).toBe(completed);
-});
+])(
+  'Tab completes a partly typed @mention of a display name to the username (display name: %s, input: %j, result: %j)',
+  (name, typed, completed) => {
+    const { story, server, screen } = inLargeRoom();
+    server.bob = { ...BOB, name, realName: 'Bob Okafor' };
+    story.hear(message({ nick: 'bob', author: 2, index: 1 })).type(typed);
+    screen();
+    expect(story.press('tab').chat.current.draft).toBe(completed);
+  },
+);
 
 test('quotations, events and search results show a person under the same name as their messages do', () => {
   const { story, screen } = inLargeRoom();

@@ -1,7 +1,7 @@
 /**
- * The input that real terminals sent, one string per read, when xdotool pressed keys and buttons with the window's terminal modes set. The
- * bytes are decoded as Latin-1. Keys that a terminal handles itself are left out. So is Alt with a character in xterm behind tmux, which
- * arrives as an ordinary letter.
+ * Keyboard and mouse input that was recorded from real terminals, with one Latin-1 string per read. xdotool pressed the keys and buttons
+ * while the terminal was in the modes that the chat window sets. Keys that a terminal handles itself are left out. Alt with a character is
+ * also left out for tmux inside xterm, where it arrives as an ordinary letter.
  */
 export const RECORDED: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'xterm 379': {

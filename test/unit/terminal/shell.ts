@@ -55,7 +55,7 @@ export class Shell {
         else if (on === false && this.keyModes.includes(mode)) this.keyModes.splice(this.keyModes.indexOf(mode), 1);
         return false;
       });
-    // kitty has a mode for each screen, so the window must change it only on the alternate one.
+    // The kitty keyboard mode is kept separately for the normal and the alternate screen. The chat may change it only on the alternate one.
     track('>', 'u', 'kitty', () => this.isAlternate);
     track('<', 'u', 'kitty', () => !this.isAlternate);
     track('>', 'm', 'modifyOtherKeys', (level) => level === 1);

@@ -1,6 +1,6 @@
 /**
- * Snapshots of colours and styles. Below each row of the screen is a mark for every cell that is not plain text. The snapshots of
- * screens.long.test.ts cover the text without colours.
+ * Jest snapshots of the terminal window's colours and styles. Below each screen row, the snapshot has a row of marks (see `MARKS`) that
+ * give the style of each cell. The snapshots of screens.long.test.ts cover the text without colours.
  */
 
 import { disposeShown, Shown } from './shown';
@@ -12,7 +12,7 @@ afterEach(disposeShown);
 const SIZES = { '80 x 24': [80, 24], '40 x 12': [40, 12], '20 x 5': [20, 5] } as const;
 const [USUAL, SMALL, TINY] = ['80 x 24', '40 x 12', '20 x 5'] as const;
 
-/** Patterns over foreground, background, bold, reverse and dim, as @xterm/headless reports them. */
+/** Maps a cell's style to its mark. A pattern matches "foreground background bold reverse dim", as @xterm/headless reports those values. */
 const MARKS: readonly (readonly [pattern: RegExp, mark: string])[] = [
   [/^-1 -1 0 0 0$/, ' '],
   [/^7 1 \d{2,} 0 0$/, '#'], // white on red

@@ -72,9 +72,12 @@ test.each([
   [{ TERM: 'screen.xterm-256color' }, 'screen'],
   [{ TERM: 'tmux-256color' }, 'other'],
   [{ TERM: 'xterm-256color', ZELLIJ: '0' }, 'other'],
-])('the terminal multiplexer detected from the environment %j is %s', (environment, expected) => {
-  expect(multiplexerOf(environment)).toBe(expected);
-});
+])(
+  'GNU screen and other terminal multiplexers are detected from the environment variables (environment: %j, detected: %s)',
+  (environment, expected) => {
+    expect(multiplexerOf(environment)).toBe(expected);
+  },
+);
 
 test.each([
   ['dark', 75],
@@ -136,7 +139,8 @@ describe('composite emoji', () => {
             : 1) as 0 | 1 | 2;
       unicode.register({ version: 'odd', wcwidth, charProperties: (code) => wcwidth(code) << 1 || 3 });
       unicode.activeVersion = 'odd';
-      // Use one screen for all emoji, because only changed cells are redrawn. No Z from an earlier one may be left behind.
+      // All emoji are drawn in turn on one screen, each followed by a Z in a different column. Only changed cells are redrawn, so a wrong
+      // emoji width would leave an earlier Z behind.
       shown.paint();
       for (const [at, emoji] of EMOJI.filter((one) => one !== '👍').entries()) {
         shown.story = hearing(`${emoji}${emoji}${'x'.repeat(at)}Z`);

@@ -6,7 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Shell } from './shell';
 
 const PROGRAM = `'${process.execPath}' '${path.join(__dirname, 'window-program.js')}'`;
-/** A shell command that prints the exit status and terminal modes. Its end marker is computed, so its echo cannot match the marker. */
+/**
+ * A shell command that prints the exit status, the terminal modes and the marker "end42". The shell computes the 42, so that a test that
+ * waits for the marker does not match the terminal's echo of the command itself.
+ */
 const AFTER = `; echo "status $?"; stty -a | grep -Eo -- '-?(icanon|echo|isig|icrnl)( |$)' | tr -d '\\n'; echo end$((40 + 2))`;
 const COOKED = /icrnl (?:icanon isig|isig icanon) echo end42/;
 
@@ -20,7 +23,7 @@ async function started(manner = '', env: Readonly<Record<string, string>> = {}):
   const shell = new Shell(env);
   shells.push(shell);
   await shell.until(/prompt\$/, false);
-  // Bash would switch bracketed paste on for each line that it reads.
+  // Bash would turn on bracketed paste at each prompt, which would look as if the chat had left that terminal mode on.
   shell.write("bind 'set enable-bracketed-paste off'; clear\r");
   await shell.until(/^prompt\$$/m, false);
   shell.write(`printf '\\e]2;mine\\a'; ${PROGRAM} ${manner}${AFTER}\r`);
@@ -140,7 +143,7 @@ test('Ctrl-Z returns to the shell, and fg to the window', async () => {
     await shell.until(/> kept draft/, true);
     expect(shell.state).toMatchObject({ focus: true, title: '#lobby - synod' });
     shell.write('.');
-    // Each key press must count only once, even after the second resume.
+    // One dot is typed per round. More dots would mean that resuming has registered a second keyboard listener.
     await shell.until(new RegExp(`^> kept draft\\.{${round}}$`, 'm'), true);
   }
   shell.write('\u0015/quit\r');
@@ -164,7 +167,7 @@ test("when a suspended window returns to the foreground, it uses the terminal's 
   const [shell] = await started();
   shell.write('draft\u001a');
   await shell.until(/Stopped[\s\S]*prompt\$$/m, false);
-  // Only the shell gets the resize signal.
+  // The chat is suspended, so only the shell gets the resize signal. The chat must find out the new size by itself when it resumes.
   shell.resize(40, 12);
   shell.write('fg\r');
   await shell.until(/^ #lobby ─{32}\n(?:.*\n){9} alice \| #lobby.*\n> draft$/, true);

@@ -3,7 +3,10 @@ import { Writable } from 'node:stream';
 import { type IUnicodeVersionProvider, Terminal } from '@xterm/headless';
 import type { Size } from '../../../src/terminal/state/state';
 
-/** Wide characters in a modern terminal. Independent of the client's tables, which are under test. */
+/**
+ * Matches the characters that take two cells in a modern terminal. It does not use the client's width tables, because those are
+ * under test.
+ */
 const WIDE =
   /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]/;
 const WIDTHS: IUnicodeVersionProvider = {
@@ -89,7 +92,10 @@ export function allCellsOf(terminal: Terminal): readonly (readonly string[])[] {
   return Array.from({ length: terminal.rows }, (_, row) => cellsOf(terminal, row));
 }
 
-/** How most cells look. Some tests read millions of them. */
+/**
+ * The style of a cell without colours or attributes. Most cells have it, and some tests read millions of cells, so it is built
+ * only once.
+ */
 const PLAIN = '-1 -1 0 0 0';
 const PLAIN_BLANK = `  ${PLAIN}`;
 

@@ -233,7 +233,10 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
 const say = (nick: string) => ({ what: 'say', room: 'lobby', nick }) as const;
 const come = (skipped: number) => ({ what: 'deliver', room: 'lobby', skipped }) as const;
 const press = (key: string) => ({ what: 'press', key }) as const;
-/** Steps that reproduce a past bug: the history page with the first unread message also had later ones, and the divider moved to those. */
+/**
+ * Steps that reproduce a past bug. The history page with the first unread message also had later messages, and the divider before new
+ * messages wrongly moved to those.
+ */
 const FOUND: readonly Step[] = [
   say('bob'),
   say('alice'),
@@ -285,7 +288,8 @@ test('exactly the messages that were never on screen are unread, and the divider
           one.what !== 'press' &&
           !(one.what === 'answer' && reader.isGoing) &&
           story.rooms.some(({ name, scrolled }) => name === story.current && scrolled);
-        // Exceptions: the divider moves on to newer unread messages, and a gap is filled.
+        // The watched row may change only if it shows the unread divider, which can move on, or a gap of unloaded messages, which
+        // can be filled.
         const last = was.rows.at(-2) ?? '';
         if (isStill && last !== NEW && !GAP.test(last)) expect(rows(story).at(-2)).toBe(last);
       }
@@ -416,7 +420,7 @@ test('/clear marks everything as read', () => {
   story.hear(...Array.from({ length: 30 }, (_, at) => message({ index: 2 + at }))).press('pageup');
   story.hear(message({ index: 32 })).enter('/clear');
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, divider: undefined, readThrough: 32, scrolled: undefined });
-  // The pane stays empty until the user scrolls up.
+  // The cleared pane must stay empty until the user scrolls up, so leaving the room and returning must not fetch its history.
   story.enter('/query bob').effects();
   const queriesMessages = (key: string) =>
     story

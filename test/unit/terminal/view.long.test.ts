@@ -478,7 +478,7 @@ describe('scrolling', () => {
     const story = Story.online({ columns: 40, rows: 13 });
     for (let index = 2; index <= 60; index += 1) {
       const words = Array.from({ length: (index * 7) % 25 }, (_, at) => `w${index}-${at}`);
-      // Some days have several messages, some one.
+      // A new day begins every three messages, so that the pane also has date headings to scroll past.
       const time = TIME + Math.floor(index / 3) * 86_400_000;
       story.hear(message({ text: `${index}. ${words.join(' ')}`, index, time }));
     }
@@ -503,13 +503,14 @@ describe('scrolling', () => {
     expect(inSight(story).slice(1)).toEqual(all.slice(-9));
     const seen = new Set(inSight(story));
     let pages = 0;
-    // A date row ends with a dash; the row above the first message does not.
+    // Scrolls up until the top row is the start-of-room label. Date headings also begin with "--", but unlike that label they end
+    // with a dash.
     while (!/^ -- .*[^-]$/.test(inSight(story)[0] ?? '')) {
       story.press('pageup');
       const rows = inSight(story);
       expect(rows).toHaveLength(10);
       expect(rows[9]).toMatch(/^ \d+ messages? below: PgDn, Alt-End $/);
-      // The top row may repeat a heading, or say that earlier messages are being asked for.
+      // The top row is not compared, because it may repeat an author's heading or say that earlier messages are loading.
       expect(all.join('\n')).toContain(rows.slice(1, 9).join('\n'));
       for (const row of rows) seen.add(row);
       pages += 1;

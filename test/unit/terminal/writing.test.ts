@@ -193,7 +193,7 @@ describe('/upload', () => {
     ["'it'\\''s a.png' x", "it's a.png", 'x'],
     ['"a b.png"', 'a b.png', ''],
     ['~/a\\ b\u202fPM.png x', `${homedir()}/a b\u202fPM.png`, 'x'],
-  ])('%s is split into a path and a caption', (text, file, caption) => {
+  ])('splits its argument into a file path, which may use shell quoting, and a caption (%s)', (text, file, caption) => {
     const split = uploaded(text);
     expect([pathOf(split.path), split.caption]).toEqual([file, caption]);
   });

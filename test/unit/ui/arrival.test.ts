@@ -52,7 +52,8 @@ describe('an incoming message costs the UI model only two lookups by ID and one 
     const counts = {
       folded: jest.mocked(fold).mock.calls.length,
       found: get?.mock.results.filter(({ value }) => value?.key === key).length,
-      // Counts only the updated room, because copying the map also calls `set` for the old room.
+      // Counts only the `Map.set` calls for the room with the new message. Copying the map of rooms also calls `set`, with the
+      // room's old state.
       stored: set?.mock.calls.filter(([, room]) => room?.key === key && room.entries.length === 2).length,
       listed: values?.mock.calls.length,
     };

@@ -151,9 +151,12 @@ describe('an emoji shortcode', () => {
     ['at 10:30:45', 'at 10:30:45'],
     ['http://a:x:b', 'http://a:x:b'],
     [':no_such_thing:', ':no_such_thing:'],
-  ])('"%s" is converted to "%s"', (text, expected) => {
-    expect(withEmoji(text)).toBe(expected);
-  });
+  ])(
+    'is replaced by its emoji, whereas unknown names, times and URLs with colons stay unchanged ("%s" gives "%s")',
+    (text, expected) => {
+      expect(withEmoji(text)).toBe(expected);
+    },
+  );
 
   test('is posted as the emoji', () => {
     expect(TestClient.online().enter('hi :wave:').effects()).toMatchObject([{ command: { text: 'hi 👋' } }]);

@@ -120,7 +120,7 @@ describe('a direct conversation', () => {
   });
 
   test.each(['/join lobby', '/close'])(
-    "with a new anonymous user who has an earlier user's nick counts its first message as unread, after the old one was left with %s",
+    'with a new anonymous user counts the first message as unread, even if the user had read a conversation with an earlier holder of that nick (left with %s)',
     (typed) => {
       const client = TestClient.online().hear(sidebar({ room: '@gus', read: 2 }), ...messages('@gus', 1, 2));
       client
@@ -168,7 +168,7 @@ describe('a direct conversation', () => {
     client.hear(members([personRow('bob', { person }), personRow('carol', { person: 9 })], 'lobby'));
 
   test.each([0, 2])(
-    'with %i messages keeps its draft addressed to the same person after a restart, even if somebody else now has that nick',
+    'keeps its draft addressed to the same person after a restart, even if somebody else now has that nick (%i earlier messages)',
     (count) => {
       const before = withBob(7).hear(...messages('@bob', 1, count));
       const drafts = draftsOf(before.enter('/query bob').type('secret').chat);

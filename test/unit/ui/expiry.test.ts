@@ -53,7 +53,7 @@ test('a saved message stays in the open inbox when it is erased', () => {
   expect(inboxItems(client.chat).map((item) => item.message && foundParts(item.message))).toEqual([['(deleted)']]);
 });
 
-test("a new message causes no scan of a timeline with expired messages, unless it pushes a thread's stand-in reply out of memory", () => {
+test('a new message does not cause a scan of all loaded messages, unless it evicts the reply that represents a thread whose first message has expired', () => {
   const client = withThread().hear(sidebar({ floor: 2, read: 5 }));
   const scans = jest.spyOn(List.prototype, Symbol.iterator);
   const before = client.chat;

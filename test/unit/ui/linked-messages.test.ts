@@ -49,9 +49,12 @@ test.each([
   ['http://localhost:6680/#synod://dev/40', 0],
   ['`synod://dev/40`\n```\nsynod://dev/41\n```', 0],
   ['synod://dev/1 synod://dev/2 synod://dev/3 synod://dev/4', 3],
-])('the text %j shows previews of %i linked messages', (text, count) => {
-  expect(shown(linking(text))).toHaveLength(count);
-});
+])(
+  'a message previews at most three linked messages, and none for links in code or to other chats (text: %j, previews: %i)',
+  (text, count) => {
+    expect(shown(linking(text))).toHaveLength(count);
+  },
+);
 
 test('a link still previews and opens its message in a renamed room, even if an older room has taken the name', () => {
   const client = linking().answer('link', rooms('dev', 'attic')).answer('link', place('dev', 39));

@@ -15,7 +15,7 @@ test('List is immutable, and behaves like an array', () => {
         { list: List.of(first), array: first },
       ];
       for (const { from, add, before, max } of steps) {
-        // Usually picks the newest version of the list to operate on, as the UI does.
+        // Every earlier version of the immutable list stays usable. Two steps in three operate on the newest version, as the UI does.
         const { list, array } = all[from % 3 === 0 ? from % all.length : all.length - 1] ?? {
           list: List.of<number>(),
           array: [],

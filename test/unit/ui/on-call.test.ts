@@ -188,9 +188,12 @@ test.each([
   ['fallback leads 60', []],
   ['delete', [{ type: 'remove-group', group: 'oncall' }]],
   ['delete bob', []],
-])('typing /group @oncall %s sends the commands %j', (typed, sent) => {
-  expect(commands(TestClient.online().enter(`/group @oncall ${typed}`))).toEqual(sent);
-});
+])(
+  '/group turns valid arguments into group commands, and sends nothing for invalid ones (/group @oncall %s sends %j)',
+  (typed, sent) => {
+    expect(commands(TestClient.online().enter(`/group @oncall ${typed}`))).toEqual(sent);
+  },
+);
 
 test('/mail with an argument that is not a confirmation code shows its usage', () => {
   const client = TestClient.online().enter('/mail unread');

@@ -91,7 +91,7 @@ describe("a room's members", () => {
     expect(JSON.stringify([client.effects(), client.subscribed])).not.toContain('lobby');
   });
 
-  test('get a notice if the server assigns them a different nick at login than they asked for', () => {
+  test('get a notice at login if the server has given them a different nick than the one that they asked for', () => {
     const client = new TestClient().hear({
       type: 'welcome',
       session: OWN,

@@ -69,14 +69,17 @@ test.each([
   ['/pause 91d', undefined],
   ['/pause soon', undefined],
   ['/quiet-hours 22:00-7:00', { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: localTimeZone() }],
-])('typing %s sends the settings command %j', (line, command) => {
-  expect(
-    TestClient.online()
-      .enter(line)
-      .effects()
-      .find((effect) => effect.type === 'post')?.command,
-  ).toEqual(command);
-});
+])(
+  'a slash command for a shared setting is sent to the server only if its argument is valid (typed: %s, sent: %j)',
+  (line, command) => {
+    expect(
+      TestClient.online()
+        .enter(line)
+        .effects()
+        .find((effect) => effect.type === 'post')?.command,
+    ).toEqual(command);
+  },
+);
 
 test('a settings change shows a notice, but loading the settings at startup does not', () => {
   expect(new TestClient().hear(ignoring('bob')).notices.at(-1)).toBeUndefined();

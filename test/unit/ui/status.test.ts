@@ -15,13 +15,16 @@ test.each([
   ['Off until 14h', 'Off until 14h', undefined, 'no end'],
   ['Waiting for Monday', 'Waiting for Monday', undefined, 'no end'],
   ['off', '', undefined, 'cleared'],
-])('/status %s sets the status %j, and the confirmation says when it ends', (typed, text, until, notice) => {
-  const client = TestClient.online().enter(`/status ${typed}`);
-  expect(client.effects().flatMap((one) => (one.type === 'post' ? one.command : []))).toEqual([
-    { type: 'away', text, until },
-  ]);
-  expect(client.hear({ type: 'ack', id: '1' } as ClientEvent).notices.at(-1)).toContain(notice);
-});
+])(
+  '/status separates the status text from an optional end time, and its confirmation says when the status ends (typed: %s, text: %j)',
+  (typed, text, until, notice) => {
+    const client = TestClient.online().enter(`/status ${typed}`);
+    expect(client.effects().flatMap((one) => (one.type === 'post' ? one.command : []))).toEqual([
+      { type: 'away', text, until },
+    ]);
+    expect(client.hear({ type: 'ack', id: '1' } as ClientEvent).notices.at(-1)).toContain(notice);
+  },
+);
 
 test("/msg from a room shows the recipient's status there", () => {
   const rows = [{ nick: 'dan', person: 4, status: 'Skiing' } as Profile];

@@ -39,9 +39,12 @@ test.each([
   ['a target that both share is named once', '/reply #2 newer', '/reply #2 caption', '/reply #2 newer\ncaption'],
   ['a second target stays readable', '/reply #3 newer', '/reply #2 caption', '/reply #3 newer\n/reply #2 caption'],
   ['a file without a caption changes nothing', 'newer', '', 'newer'],
-])('when an unsent text is put back into the input, %s', (_, typed, text, draft) => {
-  expect(returnToDraft(TestClient.online().type(typed).chat, { name: 'lobby', text }).current.draft).toBe(draft);
-});
+])(
+  'an unsent text that is put back into the input is merged with whatever the user has typed since (%s)',
+  (_, typed, text, draft) => {
+    expect(returnToDraft(TestClient.online().type(typed).chat, { name: 'lobby', text }).current.draft).toBe(draft);
+  },
+);
 
 test('an unsent text of a closed thread returns to that thread, and not to its room', () => {
   const client = TestClient.online().hear(message({ index: 2, position: 5 }));

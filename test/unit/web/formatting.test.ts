@@ -18,7 +18,7 @@ test.each([
   ['*', '***both|***', '***both*|**'],
   ['**', '***both*|**', '***both***|'],
 ])(
-  'the shortcut for the Markdown marker %s turns %j into %j (| marks the cursor or selection)',
+  'a formatting shortcut adds or removes its Markdown marker (marker: %s, before: %j, after: %j; | marks the cursor or selection)',
   (mark, before, after) => {
     const [head = '', selected = '', tail] = before.split('|');
     const draft = before.replaceAll('|', '');

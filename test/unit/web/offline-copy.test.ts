@@ -73,14 +73,17 @@ test.each([
   [Number.POSITIVE_INFINITY, ['old', 'new', 'ahead']],
   [5000, ['new', 'ahead']],
   [0, []],
-])("if a room's retention limit is %d ms, the offline cache keeps the messages %j", (keptMs, texts) => {
-  const ages = { old: 9000, new: 1000, ahead: -1000 };
-  const messages = Object.entries(ages).map(([text, ageMs], at) =>
-    message({ room: 'dev', index: at + 1, position: at + 1, text, time: TIME - ageMs }),
-  );
-  const seen = kept(hear(fresh(), [welcome(['dev']), ...messages]), keptMs);
-  expect(shown(withOfflineCopy(fresh(), seen))).toEqual([['dev', ...texts]]);
-});
+])(
+  "the offline cache leaves out messages that are older than their room's retention limit (limit: %d ms, cached: %j)",
+  (keptMs, texts) => {
+    const ages = { old: 9000, new: 1000, ahead: -1000 };
+    const messages = Object.entries(ages).map(([text, ageMs], at) =>
+      message({ room: 'dev', index: at + 1, position: at + 1, text, time: TIME - ageMs }),
+    );
+    const seen = kept(hear(fresh(), [welcome(['dev']), ...messages]), keptMs);
+    expect(shown(withOfflineCopy(fresh(), seen))).toEqual([['dev', ...texts]]);
+  },
+);
 
 test('messages that the user has missed stay unread when the offline-cached messages that are on screen expire', () => {
   jest.useFakeTimers({ now: TIME });

@@ -48,7 +48,7 @@ beforeEach(() => {
   const registration = {
     getNotifications: ({ tag = '' } = {}) => [...onScreen.values()].filter((one) => !tag || one.tag === tag),
     showNotification(title: string, options: { tag: string; silent?: boolean }) {
-      // Chromium would lose this notification if a tab listed the notifications at the same moment, so the lock must be held.
+      // The worker must hold its Web Lock here, because Chromium loses a notification that is shown while a tab is listing notifications.
       if (!isLocked && 'data' in options) throw new Error('a message is shown without the lock');
       if (!options.silent && !onScreen.has(options.tag)) alerts.push(options.tag);
       onScreen.set(options.tag, { title, ...options, close: () => onScreen.delete(options.tag) });

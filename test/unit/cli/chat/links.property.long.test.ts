@@ -50,7 +50,10 @@ const Step = fc.oneof(
       balancerKey: oneOf(OUR_KEY, OUR_KEY, THEIR_KEY),
       url: oneOf(...THEIR_URLS, ...THEIR_URLS, ...OUR_URLS),
       at: fc.shuffledSubarray([OUR_BALANCER, THEIR_BALANCER, NOWHERE], { minLength: 1 }),
-      /** The attacker may know a code that was already used. A code that looks like an address might select the wrong key file. */
+      /**
+       * The sign-in code in the attacker's link. It is a real code that was already used, a guess, or the real balancer's address,
+       * which might trick the client into choosing the real chat's key file.
+       */
       code: oneOf('CODE1', 'GUESS', OUR_BALANCER),
       /** The chat URL that the stranger's gateway claims to serve. */
       chatUrl: oneOf(...THEIR_URLS, ...OUR_URLS),

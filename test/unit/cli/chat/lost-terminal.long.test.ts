@@ -10,7 +10,7 @@ import { until } from '../../../support/harness/until';
 const SYNOD = `'${process.execPath}' '${path.join(__dirname, '../../../../src/bin.js')}'`;
 
 test.each(['', '--plain', '--json'])(
-  'synod chat %s exits with 129 if its terminal closes, and the terminal UI saves the draft',
+  'synod chat exits with status 129 if its terminal closes, and the terminal UI saves the draft first (flags: "%s")',
   async (mode) => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-terminal-'));
     const status = path.join(folder, 'status');

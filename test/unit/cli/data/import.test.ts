@@ -35,7 +35,7 @@ test.each([
   [{ domains: ['Example.org'], required: false }, 'ann,eve,gwen', 'leads to 1 account'],
   [{ domains: ['example.org'], required: true }, 'ann,gwen', 'ADDRESS: eve'],
 ])(
-  'with the single sign-on settings %j, an import creates invitation links for the users %s',
+  'an import creates invitation links only for people who cannot simply use single sign-on (settings: %j, links for: %s)',
   async (oidc, nicks, advice) => {
     const { chat } = await imported(FILES, 'ann');
     const { csv, lines } = inviteEverybody(chat, { device: me.key, baseLink: 'https://example.org/#', file: '', oidc });

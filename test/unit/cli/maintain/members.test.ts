@@ -121,7 +121,7 @@ test.each([
   ['5=127.0.0.1:39999', 'a balancer has that port or the next one; choose two free ports'],
   ['5=127.0.0.1', 'write it like 4=node4:7420'],
 ])(
-  'while a membership change is unfinished, replacing a server with %s is refused with the advice "%s"',
+  'while a membership change is unfinished, a replacement server with a used ID or an unusable address is refused with advice (%s: "%s")',
   async (newcomer, nextStep) => {
     await init({ servers: 3, basePort: 40_000, out });
     const written = JSON.parse(readFileSync(config, 'utf8')) as Written;

@@ -62,12 +62,15 @@ test.each([
   ['older than the last membership change', [1, 2, 3], { generation: 0 }],
   ['now describes another cluster', [1, 2, 3], { cluster: 'other' }],
   ['changed without synod members', [1, 2, 4], { founders: undefined }],
-])('a changed configuration file is ignored with the warning "%s"', async (expected, ids, more) => {
-  const { write, check, seen, warnings } = await following();
-  write(ids, more);
-  await check();
-  expect([seen, warnings()]).toEqual([[], [expect.stringContaining(expected)]]);
-});
+])(
+  'a running process ignores a changed configuration file whose server list cannot be trusted, and logs why (%s)',
+  async (expected, ids, more) => {
+    const { write, check, seen, warnings } = await following();
+    write(ids, more);
+    await check();
+    expect([seen, warnings()]).toEqual([[], [expect.stringContaining(expected)]]);
+  },
+);
 
 test('a new server whose address is corrected between two reads of the file is reconnected', async () => {
   const { config, write, check, seen, warnings } = await following();

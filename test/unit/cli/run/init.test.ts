@@ -84,12 +84,19 @@ test('the cluster gets the requested name and storage', async () => {
 test.each([
   [{}, 'closed', 'Only people who are invited get in'],
   [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
-])('with the flags %j, access to the cluster is %s, and init says so', async (flags, mode, expected) => {
-  const out = next();
-  const firstAdmin = 'A'.repeat(43);
-  expect(await init({ servers: 1, basePort: 40_000, out, admin: firstAdmin, ...flags })).toContain(expected);
-  expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstAdmin, anonymousUsers: false });
-});
+])(
+  'a new cluster is invitation-only unless --open is given, and init says who can join (flags: %j, access mode: %s)',
+  async (flags, mode, expected) => {
+    const out = next();
+    const firstAdmin = 'A'.repeat(43);
+    expect(await init({ servers: 1, basePort: 40_000, out, admin: firstAdmin, ...flags })).toContain(expected);
+    expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({
+      mode,
+      firstAdmin,
+      anonymousUsers: false,
+    });
+  },
+);
 
 test('synod init does not overwrite an existing configuration', async () => {
   const out = next();
@@ -173,7 +180,7 @@ describe('in synod init with --url,', () => {
     ['own', '\ttls /etc/caddy/synod/cert.pem /etc/caddy/synod/key.pem\n', 'tls/cert.pem, and its key'],
     ['https://ca.internal/acme', '\t\tdir https://ca.internal/acme\n', 'The hosts must trust that server'],
   ])(
-    'a chat under a private host name gets its certificates as --certificates %s says, on one host and on three',
+    'for a private host name, init configures Caddy with the certificate source that --certificates names (%s), for one host and for three',
     async (certificates, line, advice) => {
       const one = next();
       const three = next();

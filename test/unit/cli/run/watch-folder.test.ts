@@ -23,7 +23,7 @@ test.concurrent.each<[string, boolean, number, (folder: string) => void]>([
   ['emptied', true, EXIT.disk, (folder) => rmSync(path.join(folder, 'lock'))],
   ['replaced', false, EXIT.data, replace],
 ])(
-  'a running server whose data folder is %s (it has peers: %s) fails with status %i',
+  'a running server exits with an error if its data folder is lost (folder: %s, server has peers: %s, exit status: %i)',
   async (_, hasPeers, status, harm) => {
     const top = mkdtempSync(path.join(tmpdir(), 'synod-watch-'));
     const dataDir = path.join(top, 'data');

@@ -1,4 +1,7 @@
-/** A login through a gateway signs the gateway's URL, so that another site cannot relay it (ADR 69). These tests check the signed URL. */
+/**
+ * When a client logs in through a gateway, its signature covers the URL that it connected to. A malicious site therefore cannot replay
+ * the login to the real chat (ADR 69). These tests check which URL the client signs.
+ */
 import { isProof } from '../../../../src/protocol/wire/proof';
 import { eventsIn, NONCE, requestsIn, Script, SESSION } from './script';
 

@@ -126,7 +126,8 @@ function run(seed: number, losses: number, { expires = false, isRolledBack = fal
   const clients = CLIENTS.map((_, number) => new TestClient(number, cluster, random));
   let now = 0;
   cluster.losses = losses;
-  // The rolled-back log may grow past a client's position before that client reconnects.
+  // Chooses the step at which the cluster is backed up, and the later step at which it is rolled back to that backup. The restored log
+  // may grow past a client's old position before that client reconnects.
   const [copied, rollbackStep] = isRolledBack
     ? [randomInt(random, 0, STEPS / 2), randomInt(random, STEPS / 2, STEPS)]
     : [];
@@ -158,7 +159,7 @@ function run(seed: number, losses: number, { expires = false, isRolledBack = fal
   const end = now + QUIET_MS;
   for (; now < end && !(cluster.quiet && clients.every(({ isDone }) => isDone)); now += 100)
     settle(cluster, clients, now);
-  // A client notices a lost final delivery only some time after the acknowledgement.
+  // Runs for another minute: if the very last event was lost, a client notices that only after a timeout, as no later event reveals it.
   for (const rest = now + 60_000; now < rest; now += 100) settle(cluster, clients, now);
   return { cluster, clients, copied: copy.runs };
 }
@@ -244,7 +245,7 @@ test('after all servers are restored from an older copy, every client sees the m
         const errors = client.eventsOf<ErrorEvent>('error').map(({ message }) => message);
         const isReported = (room: string) => errors.some((text) => text.startsWith(`there is no #${room}`));
         expect(rooms).toEqual(expect.arrayContaining([...client.rooms].filter((room) => !isReported(room))));
-        // A client that was not yet in the room gets messages only from its join on.
+        // A client is expected to get a room's messages only if it was in the room before the rollback, or else from its own join on.
         const own = client.eventsOf<RoomEvent>('room-event').filter(({ nick }) => nick === client.nick);
         const isForIt = ({ room, position }: (typeof since)[number]) =>
           client.enteredBefore.has(room) || own.some((join) => join.room === room && join.position < position);

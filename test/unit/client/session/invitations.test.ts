@@ -1,4 +1,4 @@
-/** Tests what a client reports about the credentials that it creates, against a model of a cluster. */
+/** Tests, against a simulated cluster, what a client tells its user about the sign-in credentials that the user creates. */
 import { Client } from '../../../../src/client/session/client';
 import type { ClientEvent } from '../../../../src/client/session/events';
 import { deferred } from '../../../../src/lib/deferred';

@@ -13,7 +13,10 @@ import { person, salt } from '../../../support/people';
 import { ModelCluster } from './model';
 import { LIMITS } from './script';
 
-/** The number of connections for restarted processes. Each process has its own, so its frames may still arrive after it was killed. */
+/**
+ * How many connections the simulation reserves for the client. Each restart uses a new one, because frames on the connection of a killed
+ * process may still arrive.
+ */
 const PROCESSES = 8;
 const STEPS = 800;
 const QUIET_MS = 600_000;

@@ -186,7 +186,10 @@ export class ModelCluster {
     });
   }
 
-  /** Sends the heartbeat, whose sequence number lets clients detect lost payloads. */
+  /**
+   * Sends each client the server's heartbeat. The heartbeat has a sequence number, from which a client can tell that it missed
+   * a payload.
+   */
   beat(): void {
     for (const entry of this.entries) if (entry.live) this.answer(entry, { type: 'alive' });
   }
@@ -294,7 +297,7 @@ export class ModelCluster {
       }
     }
     for (const { session: id, refusal } of applied.closed) {
-      // A session that is being reopened is skipped here. It gets its refusal when it opens.
+      // A client whose `open` is still pending (its `person` is '') is skipped here. It is refused when that `open` is applied.
       const entry = this.entries.find(({ session, person }) => session === id && person !== '');
       if (entry) this.refuse(entry, { ...refusal, nick: '' });
     }
@@ -352,7 +355,7 @@ export class ModelCluster {
 const PONG = { type: 'pong', token: 0 } as const;
 const UNKNOWN = { type: 'unknown' } as const;
 
-/** Whether each of these commands appears as a message among the events. A delivered message acknowledges its command without an ack. */
+/** Returns whether each of these commands appears as a message among the events. If so, the server needs no separate acknowledgement. */
 function areSaid(
   { session, firstSeq, count }: Pick<Outcome, 'session' | 'firstSeq' | 'count'>,
   runs: readonly EventRun[],

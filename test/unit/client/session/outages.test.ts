@@ -323,7 +323,7 @@ test.each([
   ['a later command was committed', [own(5, 4, 2)], [], ['unconfirmed']],
   ['nothing shows that it was committed', [], ['alert', 'a'], []],
 ])(
-  'an unconfirmed alert report from an ended session is resent only if it cannot override a later report (case: %s)',
+  'after a session has ended, its unconfirmed alert report is resent only if no later command was committed, which the report could undo (%s)',
   (_, events, resent, errors) => {
     const alerts = [{ key: 'db', state: 'resolved', severity: 'error', label: '' }] as const;
     const script = chatting().command({ type: 'alert', room: 'lobby', alerts, urgent: false }).post('a');

@@ -310,7 +310,7 @@ describe('when a client posts,', () => {
     expect(eventsIn(script.cancel('c').look(), 'cancelled')).toEqual([{ type: 'cancelled', id: 'c' }]);
     expect(script.session.unconfirmedMessages).toBe(3);
     expect(groupsIn(script.acks(1, 2, 1).look())).toEqual([{ session: SESSION, firstSeq: 3, texts: ['d', 'join'] }]);
-    // The query waits for the last membership change, whose sequence number is now one lower.
+    // The query must wait until the join is acknowledged. Cancelling an earlier post has lowered the join's sequence number by one.
     expect(requestsIn(script.acks(3, 1, 3).look(), 'query')).toEqual([]);
     expect(requestsIn(script.acks(4, 2, 4).look(), 'query')).toHaveLength(1);
   });

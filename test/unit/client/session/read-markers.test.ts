@@ -132,7 +132,7 @@ test('read markers saved by an earlier process are sent after a restart, without
   expect(
     requestsIn(script.sendQuery({ type: 'query', what: 'names', args: { room: 'lobby' } }).look(), 'query'),
   ).toHaveLength(1);
-  // Only the `markers` query waits for pending markers.
+  // Unlike the `names` query above, the `markers` query is held back until the client's own read markers are acknowledged.
   expect(requestsIn(script.sendQuery({ type: 'query', what: 'markers', args: {} }).look(), 'query')).toEqual([]);
   const acked = script.acks(1, 1, 0).look();
   expect(eventsIn(acked, 'ack')).toEqual([]);

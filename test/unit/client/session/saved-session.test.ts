@@ -25,7 +25,8 @@ function lastSaved(script: Script): SavedSession {
 /** A restarted client with this saved session. */
 function reopened(saved: SavedSession, options: ConstructorParameters<typeof Script>[0] = {}): Script {
   const script = new Script({ ...options, outbox: { saved } });
-  // The session ID is derived from a salt, and a resumed session keeps the salt that it was saved with.
+  // A session ID is derived from the device key and a salt. The resumed session keeps its saved salt, so a new session must get the
+  // next one.
   script.salts = 1;
   return script;
 }

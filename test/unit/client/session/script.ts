@@ -148,7 +148,7 @@ export class Script {
     return this.says({ type: 'page', epoch: '', runs: events.map(runOf), ...fields });
   }
 
-  /** Delivers a page of the log out of order, after `overtakenBy` payloads that the server sent later. */
+  /** Delivers a page of log events late, as if the server's next `overtakenBy` payloads had arrived before it. */
   late({ events = [], ...fields }: PageFields, overtakenBy: number): this {
     const { assignment, number } = this;
     const frame = { type: 'data', assignment, number: number - overtakenBy } as const;
@@ -273,7 +273,7 @@ export function groupsIn(effects: readonly SessionEffect[]): readonly Submitted[
   });
 }
 
-/** For each group, the sequence number up to which the client knew all outcomes. */
+/** Returns, for each group of commands that the client sent, the sequence number up to which it had received all results by then. */
 export function settledIn(effects: readonly SessionEffect[]): readonly number[] {
   return requestsIn(effects, 'submit').map(({ group: bytes }) => {
     const group = decodeGroup(bytes);

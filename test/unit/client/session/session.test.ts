@@ -328,7 +328,7 @@ describe('when a client resumes its session,', () => {
       ],
     ],
   ])(
-    'an unacknowledged post from an ended session is reported as unconfirmed, and is not resent, if it went to a room that the user %s',
+    "a pending post of an ended session is reported as unconfirmed, and is not resent, if the user's membership of its room has changed (the user %s)",
     (_, changes) => {
       const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
       script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
@@ -417,7 +417,7 @@ describe('when a client resumes its session,', () => {
   );
 
   test.each(['log-rolled-back', 'other-log'])(
-    'after the error %s, it rejoins its rooms but recreates only the lobby, because any other missing room may have been private',
+    'if the log was rolled back or replaced (%s), the client rejoins its rooms but recreates only the lobby, as any other missing room may have been private',
     (code) => {
       const script = new Script().online();
       script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'incident'));

@@ -1,6 +1,6 @@
 /**
- * A client normally sends a token's secret only in sealed form. A server of 0.5.0 needs the plain secret at the token's first use, so these
- * tests check when the client falls back to that (ADR 97).
+ * A client normally sends a token's secret only in encrypted ("sealed") form. A server of 0.5.0 cannot decrypt it, and needs the plain
+ * secret at the token's first use. These tests check when the client falls back to sending the plain secret (ADR 97).
  */
 import { requestsIn, Script } from './script';
 

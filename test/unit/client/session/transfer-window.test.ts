@@ -7,6 +7,6 @@ function sizeAfter(pattern: readonly number[]): number {
   return window.size;
 }
 
-test('the number of file chunks in flight grows if round-trip times vary in bursts, but not if they are constant at the same mean', () => {
+test('a file transfer keeps more chunks in flight on a link whose round-trip time varies than on a steady link with the same average', () => {
   expect([sizeAfter([220, 340, 460]), sizeAfter([340])]).toEqual([16, 3]);
 });

@@ -15,7 +15,10 @@ test.each<[string, string | undefined]>([
   ...['', '0m', 'today', 'soon', '25:00', '13pm', '0am', '2027-02-30', '2026-01-01'].map(
     (typed): [string, undefined] => [typed, undefined],
   ),
-])('on Monday, 4 January at 10:00, the future time "%s" is %s', (typed, expected) => {
-  const time = parseFutureTime(typed, new Date(2027, 0, 4, 10).getTime());
-  expect(time && dateTimeOf(time)).toBe(expected);
-});
+])(
+  'a typed time or duration is parsed as a moment in the future, or rejected (now: Monday, 4 January, 10:00; typed: "%s"; result: %s)',
+  (typed, expected) => {
+    const time = parseFutureTime(typed, new Date(2027, 0, 4, 10).getTime());
+    expect(time && dateTimeOf(time)).toBe(expected);
+  },
+);

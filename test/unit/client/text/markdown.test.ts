@@ -181,7 +181,10 @@ test.each([
   ['https://\u0430pple.com/', 'xn--pple-43d.com'],
   ['https://bank.example\\@evil.example/', undefined],
   ['mailto:ann@example.org', undefined],
-])('the host that is shown for the link %s is %s', (link, host) => expect(hostOf(link)).toBe(host));
+])(
+  'a link is labelled with the host that it really leads to, and with no host if that is ambiguous or absent (link: %s, host: %s)',
+  (link, host) => expect(hostOf(link)).toBe(host),
+);
 
 test("`label (URL)` becomes a labelled link in a bot's message, but not in a person's message or in code", () => {
   const text = 'build (https://a.example/x_(y)) `b (https://b.example)`';

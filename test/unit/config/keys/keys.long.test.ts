@@ -74,7 +74,7 @@ describe('synod init', () => {
     const known = readPublicKeys(config);
     expect([...known.keys()]).toEqual(HOLDERS);
     expect(new Set(known.values()).size).toBe(HOLDERS.length);
-    // Node 24 does not copy the modes of folders.
+    // Checks the original cluster instead of this test's copy, because Node 24 does not preserve a folder's permissions when it copies it.
     expect(statSync(loadConfig(path.join(original, 'cluster.json')).keys).mode & 0o777).toBe(0o700);
     expect(readdirSync(config.keys).sort()).toEqual(
       [...HOLDERS.map((holder) => `${holder}.key`), 'gateway.secret', 'public.json'].sort(),
@@ -230,13 +230,16 @@ describe('a key file is refused', () => {
 });
 
 test.each([
-  ['that root owns may be readable for the group of its reader', 0, 1000, 0o037],
-  ['that root owns and reads may be readable for root only', 0, 0, 0o077],
-  ['may be readable only by the user who owns it', 1000, 1000, 0o077],
-  ['of another user may be readable for that user only', 1001, 1000, 0o077],
-])('the file permission check says that a secret key %s', (_, owner, reader, bits) => {
-  expect(forbiddenFor(owner, reader).bits).toBe(bits);
-});
+  ['owned by root and used by another user: the group may read it too', 0, 1000, 0o037],
+  ['owned and used by root: only root may read it', 0, 0, 0o077],
+  ['owned and used by an ordinary user: only that user may read it', 1000, 1000, 0o077],
+  ['owned by one ordinary user and used by another: only the owner may read it', 1001, 1000, 0o077],
+])(
+  'only its owner may read a secret key file, except that root may share a key with a group (%s)',
+  (_, owner, reader, bits) => {
+    expect(forbiddenFor(owner, reader).bits).toBe(bits);
+  },
+);
 
 test('the list of public keys is accepted in a world-writable folder with the sticky bit, but not if the file itself is group-writable', () => {
   chmodSync(config.keys, 0o1777);
@@ -389,7 +392,7 @@ test.each([
   ['client-..', undefined],
   ['client--', undefined],
   ['', undefined],
-])('the key holder name %p maps to the role %p', (holder, role) => {
+])("a key holder's name determines its role, and an invalid name has no role (name: %p, role: %p)", (holder, role) => {
   expect(roleOf(holder)).toBe(role);
 });
 

@@ -414,7 +414,7 @@ describe('a webhook', () => {
       const answer = send();
       await gateway.fire(HOLD_MS);
       expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unconfirmed' });
-      // The test's clock is frozen, so the lost command is resent only after a reconnect.
+      // The gateway's clock is frozen, so its resend timer never fires. A forced reconnect makes it resend the lost command instead.
       gateway.setCut(true);
       gateway.setCut(false);
       expect((await send()).status).toBe(200);
@@ -433,7 +433,7 @@ describe('a webhook', () => {
       expect(owner).toMatch(/^[1-9]\d*$/);
       expect(await chargedBy(() => webhook('no gzip', { headers: { 'content-encoding': 'gzip' } }))).toEqual([owner]);
       expect(await chargedBy(() => webhook(formOf({ text: 'a' })))).toEqual([owner, owner]);
-      // Compare sets, because the number of conversion steps depends on the machine's speed.
+      // The owner is charged once per conversion step, and the number of steps depends on the machine's speed, so only the set is compared.
       expect(new Set(await chargedBy(() => webhook('{"alerts":[{"labels":{}}]}')))).toEqual(new Set([owner]));
       const enqueue = (body: string) => () => fetch(`${url}/v2/enqueue`, { method: 'POST', body });
       const eventWith = (routing_key: string) => JSON.stringify({ routing_key }).padEnd(20_000);
@@ -496,7 +496,7 @@ describe('a webhook', () => {
       await webhook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
       await webhook(deflateRawSync('raw'), { headers: { 'content-encoding': 'deflate' } });
       await webhook(formOf({ content: 'Grüße' }));
-      // .NET writes the field name without quotes.
+      // Imitates a multipart form from .NET's HTTP client, which writes the field name without quotes.
       const part = 'Content-Type: text/plain; charset=iso-8859-1\r\nContent-Disposition: form-data; name=text';
       await webhook(Buffer.from(`--b\r\n${part}\r\n\r\ncafé\r\n--b--\r\n`, 'latin1'), {
         headers: { 'content-type': 'multipart/form-data; boundary="b"' },
@@ -672,7 +672,7 @@ describe('a gateway shutdown', () => {
         async fetch(address, init) {
           const headers = { ...init.headers, authorization: `Bearer ${token}` };
           const answer = await fetch(address, { ...init, headers } as RequestInit);
-          // The second attempt reached the gateway during its shutdown.
+          // The client's second connection attempt arrives while the gateway is shutting down. Restart it then, so that the third succeeds.
           if (statuses.push(answer.status) === 2) gateway.restart();
           return answer;
         },
@@ -1022,7 +1022,8 @@ describe('given bad HTTP input,', () => {
       withPrograms(async ({ gateway, call, webhook, room, raw, texts }) => {
         await call('me');
         gateway.setCut(true);
-        // The gateway has not verified this valid token yet either. Its request is kept because its address uses the least memory.
+        // Like the attackers' tokens, this valid token is still unverified, because the cluster is unreachable. Its request survives
+        // the flood because the gateway first evicts requests from the addresses that use the most memory.
         const unseen = webhook('unseen token');
         const strangers = Array.from({ length: 150 }, (_, at) => {
           const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
@@ -1065,7 +1066,7 @@ describe('given bad HTTP input,', () => {
       socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`);
       await once(socket, 'readable');
       await until('it has ended', async () => {
-        // JSON escapes each quote character, which doubles the size of the text.
+        // Fills the unread stream quickly: JSON escapes each quote character, so each message takes twice its length.
         await Promise.all([1, 2, 3].map(() => does({ type: 'say', room, text: '"'.repeat(60_000), kind: 'message' })));
         await gateway.fire(COMMENT_MS);
         await call('me');

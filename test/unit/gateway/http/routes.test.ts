@@ -97,11 +97,14 @@ test('the home screen icon is served uncompressed', async () => {
 test.each([
   ['gzip, deflate, br', 'br', brotliDecompressSync],
   ['gzip', 'gzip', gunzipSync],
-])('Accept-Encoding: %s gets a response in %s', async (accepted, encoding, unpack) => {
-  const { headers, body } = await sendRequest('GET /main.js', `accept-encoding: ${accepted}`);
-  expect(headers).toMatchObject({ 'content-encoding': encoding, vary: 'accept-encoding' });
-  expect(unpack(body).equals(built('main.js'))).toBe(true);
-});
+])(
+  'a static file is served with the best compression that the client accepts (Accept-Encoding: %s, chosen: %s)',
+  async (accepted, encoding, unpack) => {
+    const { headers, body } = await sendRequest('GET /main.js', `accept-encoding: ${accepted}`);
+    expect(headers).toMatchObject({ 'content-encoding': encoding, vary: 'accept-encoding' });
+    expect(unpack(body).equals(built('main.js'))).toBe(true);
+  },
+);
 
 test('a request with a matching ETag gets 304', async () => {
   const head = await sendRequest('HEAD /main.js', 'host: [::1]:6680');

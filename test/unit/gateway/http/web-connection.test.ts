@@ -272,7 +272,7 @@ test.each([
   ['guesses at a code', 1, 'guess', false],
   ['retries that were exempt from the limit', 1, '', true],
 ])(
-  'after three %s, a successful login refunds %i attempts to the rate limit of its address',
+  "a successful login refunds its own retries to the address's rate limit, but no guesses or uncounted retries (three %s, refunded: %i)",
   (_, restored, code, wasKnown) => {
     const { throttle, send, receive } = withOthersWaiting(wasKnown ? 200 : 197);
     throttle.onOutcome(keyText(OPEN.key), '', wasKnown);

@@ -135,7 +135,7 @@ test('a reply in a direct conversation quotes its parent only if other messages 
     const ann = gateway.client();
     const old = gateway.client();
     await ann.does(...caps('message-tags'), ...enter('ann'));
-    // WeeChat asks for these capabilities, but does not show the reply tag.
+    // This client imitates WeeChat, which requests message tags but does not display the reply tag, and so needs the quote.
     await old.does(...caps('message-tags server-time'), ...enter('old'), `PRIVMSG ann${runs} :lunch?`);
     await ann.gets('lunch?');
     const reply = `@+reply=${tagOf('msgid', withText(ann.lines, 'lunch?'))} PRIVMSG old${runs}`;

@@ -9,7 +9,7 @@ test('a user on another gateway gets an IRC account name only while the cache kn
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'ann', author: 1, text: '' }));
   cache.onRoomEvent(roomEvent({ event: 'join', nick: 'gus', author: 2, anonymous: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
-  // Author 4 is an anonymous user who once had the nick `ann`, and must not be given the account name of its current owner.
+  // Author 4 is an anonymous user who once had the nick `ann`. The gateway must not attribute the account that now has that nick to them.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
   cache.onRoomEvent(roomEvent({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');

@@ -57,10 +57,10 @@ test('the last messages that an IRC client sends before it disconnects are poste
   }));
 
 test.each([
-  ["answered the gateway's last PING gets only later messages", true, ['later']],
-  ["did not answer the gateway's last PING gets the unconfirmed messages again", false, ['before', 'later']],
+  ['the client has confirmed the earlier messages with a PONG', true, ['later']],
+  ['the client has not answered the last PING', false, ['before', 'later']],
 ])(
-  'a gateway shutdown finishes the posts that it has accepted, and after the restart an IRC client that %s',
+  'a gateway shutdown finishes the posts that it has accepted, and after the restart an IRC client is resent only unconfirmed messages (%s)',
   (_, answers, texts) =>
     withGateway(async (gateway, enter, room) => {
       const login = [...(await register(gateway, enter('bob'))), 'CAP END', ...enter('bob')];
@@ -115,25 +115,27 @@ test('after a gateway crash, a logged-in IRC client is sent all messages that it
   }));
 
 test.each([
-  ['were still in the send buffer when it disconnected are replayed', false, ['stuck', 'later']],
-  ['it had read before it disconnected are not replayed', true, ['later']],
-])('when an IRC client reconnects, the messages that %s', (_, isWritten, texts) =>
-  withGateway(async (gateway, enter, room) => {
-    const ann = gateway.client();
-    const bob = gateway.client(isWritten);
-    const again = gateway.client();
-    bob.send(...enter('bob'));
-    await bob.gets(' 366 ');
-    ann.send(...enter('ann'), `PRIVMSG ${room} :stuck`);
-    await bob.gets('stuck');
-    bob.close(true);
-    await until('he is gone', () => gateway.connections.size === 2);
-    ann.send(`PRIVMSG ${room} :later`, 'PING done');
-    await ann.gets('PONG');
-    again.send(...enter('bob'));
-    await again.gets('later');
-    expect(again.texts()).toEqual(texts);
-  }),
+  ['the last message was still in the send buffer', false, ['stuck', 'later']],
+  ['the client had read the last message', true, ['later']],
+])(
+  'a reconnecting IRC client is resent only the messages that had not been written to its old socket (%s)',
+  (_, isWritten, texts) =>
+    withGateway(async (gateway, enter, room) => {
+      const ann = gateway.client();
+      const bob = gateway.client(isWritten);
+      const again = gateway.client();
+      bob.send(...enter('bob'));
+      await bob.gets(' 366 ');
+      ann.send(...enter('ann'), `PRIVMSG ${room} :stuck`);
+      await bob.gets('stuck');
+      bob.close(true);
+      await until('he is gone', () => gateway.connections.size === 2);
+      ann.send(`PRIVMSG ${room} :later`, 'PING done');
+      await ann.gets('PONG');
+      again.send(...enter('bob'));
+      await again.gets('later');
+      expect(again.texts()).toEqual(texts);
+    }),
 );
 
 test('an invalid line gets an error reply, and is not relayed', () =>

@@ -18,7 +18,9 @@ test.each([
     '\u0002bold\u0002 and \u000304,12red\u000f, \u0011code\u0011',
     { text: '**bold** and red, `code`', kind: 'message' },
   ],
-])('the IRC text %j is converted to %j', (text, read) => expect(readText(text, 'message')).toEqual(read));
+])('IRC formatting codes in a message are converted to Markdown or removed (IRC text: %j, result: %j)', (text, read) =>
+  expect(readText(text, 'message')).toEqual(read),
+);
 
 test('converted text has no control characters, which the chat would refuse', () => {
   fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => expect(plain(text)).not.toMatch(/(?![\t\n])\p{Cc}/u)));

@@ -101,10 +101,13 @@ describe('a push notification', () => {
     [413, 'refused'],
     [429, 'failed'],
     [503, 'failed'],
-  ])('that gets the HTTP status %d is reported as "%s", and no redirect is followed', async (status, result) => {
-    respond = (answer) => answer.writeHead(status, { location: '/elsewhere' }).end();
-    expect([await send(), posted.length]).toEqual([result, 1]);
-  });
+  ])(
+    'is reported as done, gone, refused or failed according to the HTTP status, and follows no redirect (status %d: %s)',
+    async (status, result) => {
+      respond = (answer) => answer.writeHead(status, { location: '/elsewhere' }).end();
+      expect([await send(), posted.length]).toEqual([result, 1]);
+    },
+  );
 
   test('times out without a response, and does not wait for the response body', async () => {
     respond = (answer) => answer.writeHead(201).write('it never ends');

@@ -511,7 +511,7 @@ story(
     const first = await connect();
     for (const text of ['ignored', `@${nick}`, 'open']) await say(text);
     await first.gets('open');
-    // This acknowledges the `message` of the mention, but not its `app_mention`.
+    // A mention is delivered as two Slack events, `message` and `app_mention`. The bot acknowledges only the first of them.
     first.ack(2);
     await hangUp(first);
     const missed = Array.from({ length: 150 }, (_, at) => `m${at}`);

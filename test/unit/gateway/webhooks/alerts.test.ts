@@ -269,7 +269,8 @@ describe('untrusted text from a monitoring system', () => {
         const parts = [card.text, card.footer, ...(card.fields ?? []).map((one) => one.value)];
         const buttons = card.buttons?.map((one) => one.url) ?? [];
         for (const one of [text, clipped(text, cut + 1)]) expectNoEffect(one, buttons);
-        // These parts never start the message, so a leading "name:" in them is not a mention.
+        // A leading "name:" is a mention only at the start of a message. These parts never come first, so they are checked after a
+        // line break.
         for (const one of parts) expectNoEffect(`\n${one ?? ''}`, []);
         expect(findMentions(textOfReport(report), () => 1).mentions).toEqual([]);
       }

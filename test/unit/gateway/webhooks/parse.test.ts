@@ -277,9 +277,12 @@ test.each([
   ['{"text":"down","urgent":false}', 'message', 'down'],
   ['{"text":"down","urgent":"very"}', 'message', 'down\nurgent: very'],
   ['{"ticket":7,"urgent":true}', 'message', 'ticket: 7\nurgent: true'],
-])('the webhook body %s is posted with the message kind "%s"', (body, kind, text) => {
-  expect(readWebhook(Buffer.from(body), 'application/x-www-form-urlencoded', 64)).toEqual({ kind, text });
-});
+])(
+  'a webhook message is urgent only if the body has a text and `urgent` is true (body: %s, message kind: %s)',
+  (body, kind, text) => {
+    expect(readWebhook(Buffer.from(body), 'application/x-www-form-urlencoded', 64)).toEqual({ kind, text });
+  },
+);
 
 test('an urgent form with files is refused, because a message with a file cannot page anybody', () => {
   expect(() => readForm({ text: 'down', urgent: 'true' }, true, 64)).toThrow(/cannot have files/);

@@ -14,7 +14,8 @@ import { groups, ownEntries } from './arbitraries';
 import { describeCodec } from './codec-suite';
 import { mutated, packed, prefixes, samples, unpacked } from './hostile';
 
-// `withDefault` copies a schema's `read`, which would hide its calls from the spy in codec-suite.ts.
+// codec-suite.ts spies on a schema's `read` function. The real `withDefault` keeps a copy of that function and would bypass the spy, so
+// this mock looks the function up at each call.
 jest.mock('../../../../src/lib/schema', () => {
   const actual = jest.requireActual('../../../../src/lib/schema');
   const withDefault = (schema: { read(...args: unknown[]): unknown }, fallback: unknown) =>

@@ -135,7 +135,7 @@ describe('when consecutive events are encoded in groups with a shared header (ru
       fields[2][2].splice(at, 1, value);
       return decodeMessage(packed(fields));
     };
-    // "line 0" has six bytes.
+    // The run's only text, "line 0", has six bytes, so the only valid list of text lengths is [6].
     for (const lengths of [[], [5], [7], [3, 4], [-1, 7], ['line 0']]) {
       expect(change(message(0), 9, lengths)).toHaveProperty('bad');
     }

@@ -19,7 +19,7 @@ export function unpacked(bytes: Uint8Array): Tree {
 /** Numbers that are not safe unsigned integers. */
 const NO_UINTS = [Number.NaN, Number.POSITIVE_INFINITY, -1, 1.5, 2 ** 53, -(2 ** 53), 1e300, 2n ** 64n - 1n];
 
-/** msgpackr writes -0 as 0, so this unique double is packed instead, and its bytes are then overwritten. */
+/** A placeholder for -0, which msgpackr would encode as 0. This number is encoded instead, and its bytes are then replaced with -0. */
 const STAND_IN = 1.2345e-300;
 
 function withMinusNought(bytes: Buffer): Buffer {

@@ -48,7 +48,7 @@ test('the server drops the clients of a balancer that goes silent, and tells the
   expect(beat(1)).toEqual([]);
 });
 
-test('to test large packets, a server pads every fourth heartbeat while it is busy, none while it is idle, and all heartbeats to a silent balancer', () => {
+test('a server pads heartbeats to check that large packets get through: every fourth while it is busy, none while idle, and all to a silent balancer', () => {
   const { server, beat, assigned } = withTwo();
   const paddedShareOf = (at: number) => {
     const beats = server.effects.flatMap((effect) =>
@@ -76,7 +76,7 @@ test("a server that has dropped a client repeats its `unassign` message when the
   expect(beat('first')).toContainEqual(unassign);
 });
 
-test('a server that drops a client because a delayed heartbeat looked like a balancer restart tells the balancer that the client was dropped', () => {
+test('if a delayed heartbeat makes a server wrongly assume a balancer restart and drop a client, the server tells the balancer about the dropped client', () => {
   const { beat } = withTwo();
   beat(0, 'earlier');
   expect(beat(0)).toContainEqual({ type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } });

@@ -215,7 +215,7 @@ describe("an admin's chat-only token", () => {
     ['the history of the health notices', /disk/, { type: 'history', room: '@_synod', ...page }],
     ['a search for a health notice', /disk/, searchRequest('disk')],
     ['a replay of the health notices', /disk/, { type: 'read', after }],
-  ])('is not given %s', (_, wanted, request) => {
+  ])('cannot read the audit room or the health notices (request: %s)', (_, wanted, request) => {
     const isShownTo = (who: number) => {
       const before = server.told.length;
       server.request(who, request);

@@ -223,7 +223,7 @@ test.each([
   [BOB, MAX_EXPORTS.member],
   [ANN, MAX_EXPORTS.admin],
 ])(
-  'data exports are rate-limited by role: the account with the number %i can start only %i exports in four hours',
+  'a member and an admin can each start only a limited number of data exports in four hours (account %i, limit: %i)',
   (who, max) => {
     const scene = new Scene();
     for (let at = 0; at < max; at += 1) scene.grant(who, 'bob');

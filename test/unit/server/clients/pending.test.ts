@@ -102,7 +102,7 @@ test('pending command groups are proposed in turn across sessions, up to the siz
   for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20));
   expect(taken(pending, 21)).toEqual(['a1', 'b1']);
   expect(taken(pending, 1)).toEqual(['a2']);
-  // Groups that were committed through another server leave the queue.
+  // Session "a" has had its commands up to number 3 committed through another server, so this server must not propose them any more.
   pending.settle('a', 3, 0);
   expect(taken(pending)).toEqual(['b2', 'a4']);
 });

@@ -71,7 +71,8 @@ test('a server with delayed disk writes produces the same snapshots as a fast on
         for (const server of [prompt, late]) {
           for (let index = 0; index < messages; index += 1) server.post(say('x'.repeat(100), ROOMS[room]));
           server.pass(200);
-          // The test proposes the erasure, because the delayed server would do so in a later round.
+          // The test puts the `erase` entry into both logs itself. Otherwise the slow server would propose it later, and the two
+          // logs would differ.
           if (messages % 3 === 0) server.propose(encodeEntry({ type: 'erase' }));
         }
         await prompt.write(Number.POSITIVE_INFINITY);

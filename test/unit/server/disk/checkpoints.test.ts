@@ -10,30 +10,33 @@ import { played, roundsOf } from '../rounds';
 
 test.each([
   [
-    'is kept while the server has lost committed rounds, because the segment may be the only copy of those messages',
+    'kept while the server has lost committed rounds, because the segment may be the only copy of their messages',
     true,
     false,
     1,
   ],
-  ["is kept while the server fetches a peer's snapshot, which may refer to the segment", false, true, 1],
-  ['is removed if the server has lost no rounds and is not fetching a snapshot', false, false, 0],
-])('a history segment that no snapshot refers to %s', async (_, hasGaps, isFetching, left) => {
-  const storage = memoryStorage();
-  await storage.keep('history', 16, [Buffer.from('later messages')]);
-  let written = Promise.resolve();
-  const run = (work: () => Work<void>) => {
-    written = finish(work(), storage);
-  };
-  const context = {
-    chat: played(roundsOf(3)).chat,
-    history: new History([], 0),
-    options: { limits: LIMITS },
-    files: { run },
-    view: () => ({ hasGaps }),
-  };
-  const checkpoints = new Checkpoints(context as unknown as ServerContext, undefined, () => isFetching);
-  checkpoints.onApplied(2, 0, 0, undefined, true);
-  await written;
-  expect(await storage.names('snapshots')).toHaveLength(1);
-  expect(await storage.names('history')).toHaveLength(left);
-});
+  ["kept while the server fetches a peer's snapshot, which may refer to the segment", false, true, 1],
+  ['deleted if the server has lost no rounds and is not fetching a snapshot', false, false, 0],
+])(
+  'after writing a snapshot, a server deletes an unreferenced history file unless it may still need the file (%s)',
+  async (_, hasGaps, isFetching, left) => {
+    const storage = memoryStorage();
+    await storage.keep('history', 16, [Buffer.from('later messages')]);
+    let written = Promise.resolve();
+    const run = (work: () => Work<void>) => {
+      written = finish(work(), storage);
+    };
+    const context = {
+      chat: played(roundsOf(3)).chat,
+      history: new History([], 0),
+      options: { limits: LIMITS },
+      files: { run },
+      view: () => ({ hasGaps }),
+    };
+    const checkpoints = new Checkpoints(context as unknown as ServerContext, undefined, () => isFetching);
+    checkpoints.onApplied(2, 0, 0, undefined, true);
+    await written;
+    expect(await storage.names('snapshots')).toHaveLength(1);
+    expect(await storage.names('history')).toHaveLength(left);
+  },
+);

@@ -12,28 +12,31 @@ import { memoryStorage } from '../../../../src/store/journal/server-storage';
 import { LIMITS } from '../harness';
 
 test.each([
-  ['is kept at startup if no deleted text is on disk', false, '7 1000\n'],
-  ['is removed if files that were fetched from a peer have brought deleted text back', true, undefined],
-])('the marker file which records that deleted texts were erased from disk %s', async (_, hasUnerased, expected) => {
-  const storage = memoryStorage();
-  const erased = '7 1000\n';
-  await storage.writeNote('erased', erased);
-  const effects: ServerEffect[] = [];
-  const send = (effect: ServerEffect) => effects.push(effect);
-  const files = new FileWork(send, LIMITS.server, () => {});
-  const chat = { unerased: { isEmpty: true } };
-  const context = { files, chat, options: { limits: LIMITS } } as unknown as ServerContext;
-  const checkpoints = { hasUnerased, cleanUp: () => {} } as unknown as Checkpoints;
-  const snapshot = { chat: { lastErasure: { round: 7, position: 3, monotonicTime: 1000 } }, owed: [] };
-  const stored = { snapshot, erased } as unknown as StoredServer;
-  const eraser = new Eraser(context, checkpoints, {} as Indexer, {} as DiskEventReports, stored);
+  ['kept, because no deleted text is on disk', false, '7 1000\n'],
+  ['removed, because files from a peer have brought deleted text back', true, undefined],
+])(
+  'the marker file of a finished erasure is kept only while no deleted text is on disk (%s)',
+  async (_, hasUnerased, expected) => {
+    const storage = memoryStorage();
+    const erased = '7 1000\n';
+    await storage.writeNote('erased', erased);
+    const effects: ServerEffect[] = [];
+    const send = (effect: ServerEffect) => effects.push(effect);
+    const files = new FileWork(send, LIMITS.server, () => {});
+    const chat = { unerased: { isEmpty: true } };
+    const context = { files, chat, options: { limits: LIMITS } } as unknown as ServerContext;
+    const checkpoints = { hasUnerased, cleanUp: () => {} } as unknown as Checkpoints;
+    const snapshot = { chat: { lastErasure: { round: 7, position: 3, monotonicTime: 1000 } }, owed: [] };
+    const stored = { snapshot, erased } as unknown as StoredServer;
+    const eraser = new Eraser(context, checkpoints, {} as Indexer, {} as DiskEventReports, stored);
 
-  for (let nowMs = 0; nowMs < 3; nowMs += 1) {
-    eraser.tick(nowMs);
-    const effect = effects[nowMs];
-    if (effect?.type === 'files') files.onResult(effect.id, await executeTask(effect.task, storage));
-  }
+    for (let nowMs = 0; nowMs < 3; nowMs += 1) {
+      eraser.tick(nowMs);
+      const effect = effects[nowMs];
+      if (effect?.type === 'files') files.onResult(effect.id, await executeTask(effect.task, storage));
+    }
 
-  expect(await storage.readNote('erased')).toBe(expected);
-  expect(effects).toHaveLength(Number(hasUnerased));
-});
+    expect(await storage.readNote('erased')).toBe(expected);
+    expect(effects).toHaveLength(Number(hasUnerased));
+  },
+);

@@ -58,7 +58,7 @@ test('a read of a damaged file restarts after the repair, and blocks no other re
   files.onResult(requested[0] as number, NOTHING);
   files.onDamagedFile(requested[2] as number, DAMAGE);
   expect(damaged).toEqual(['a file']);
-  // The third read takes the slot of the one that waits for the repair.
+  // A read that waits for a repair gives up its concurrency slot, so the queued third read has now started.
   expect(requested).toHaveLength(4);
   for (const id of requested.slice(1)) files.onResult(id, NOTHING);
   files.onRepaired('a file');

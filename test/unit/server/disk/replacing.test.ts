@@ -35,7 +35,7 @@ async function repaired() {
   const leader = cluster.leader();
   await cluster.enter(leader, 1);
   await cluster.say(leader, 1, 2, MESSAGES);
-  // This erasure starts a pause, so that the next erasure covers both deletions.
+  // Erasures are rate-limited. This deletion triggers one now, so that the two deletions in `DELETED` must wait and are erased together.
   await cluster.do(leader, 1, MESSAGES + 2, { type: 'delete', room: 'lobby', index: MESSAGES });
   own = cluster.ids.find((id) => id !== leader) ?? 0;
   const peers = cluster.ids.filter((id) => id !== own);
@@ -82,7 +82,7 @@ test('a server that is killed at any step of a history repair, and restarts with
 });
 
 test.each(['missing', 'damaged'])(
-  'a server keeps an outdated history segment while the rewritten version is %s, and erases it once a peer has supplied the rewritten version',
+  'a server keeps an old history segment that still has deleted text until a peer has supplied its replacement (local replacement: %s)',
   async (how) => {
     const { cluster, own, peers, intact, copies } = await repaired();
     const [old = ''] = intact;

@@ -130,7 +130,7 @@ test('a file that cannot be fetched is reported as possibly lost while a peer is
   const late: Peer = () => (isSilent ? undefined : {});
   const { fetching, fetched, gone, pass } = await setUp([file], [lying, late]);
   await pass(30 * requestTimeoutMs);
-  // Giving up provisionally lets a restoring server request a newer snapshot.
+  // The `?` means "possibly lost". A server that is catching up reacts to that report by asking its peers for a newer snapshot.
   expect(gone).toEqual([`${file.name}?`]);
   isSilent = false;
   fetching.add([file]);

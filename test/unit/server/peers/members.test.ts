@@ -117,7 +117,7 @@ test.each([
   [OLDEST_VERSION, []],
   [NEXT_VERSION, [{ type: 'raiseFormat' }]],
 ])(
-  "the data folder's format is upgraded once, only at a new protocol version (version %d, effects %j)",
+  "a server upgrades its data folder's format once, and only after the log has switched to a new protocol version (version %d, effects %j)",
   (version, effects) => {
     const { members, send } = leader(version);
     for (const nowMs of [0, 1]) members.tick(nowMs);

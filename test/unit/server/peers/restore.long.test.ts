@@ -309,7 +309,8 @@ test('a history read that waits for a missing file ends when the server installs
 test("a server replaces a damaged history segment with its peers' rewritten version if they no longer have the original", async () => {
   let reader = 0;
   const { cluster, server } = await started({
-    // The server named by `reader` receives no files.
+    // Drops all file transfers to the server whose ID is in `reader`, so that this server cannot repair its segment until the test
+    // allows it.
     loses: (_, to, { type }) => to === reader && (type === 'FileChunk' || type === 'LatestSnapshot'),
   });
   await cluster.until('equal servers', () => cluster.equal());

@@ -112,22 +112,25 @@ test('a damaged history segment is not declared lost while an unresponsive peer 
 });
 
 test.each([
-  ['is replaced if one peer reports no snapshot at first but then gets one, even though the other peer is empty', true],
-  ['is declared lost if neither peer ever has a snapshot', false],
-])('a damaged history segment %s', async (_, catchesUp) => {
-  const { chat } = played(roundsOf(9));
-  const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
-  const files = memoryStorage();
-  const head = { round: 5, position: chat.position, size: 0, segments: [] };
-  const file = await files.keep('snapshots', 5, snapshotChunks(head, chat.beginSnapshot()));
-  const asked: number[] = [];
-  const isEmpty = (peer: number) => asked.push(peer) === 1 || peer !== asked[0] || !catchesUp;
-  const restored = jest.fn();
-  const context = { chat, history: new History([damaged], 2), restored };
-  const logs = await logOf({ files, file, isEmpty }, 20, (restoring) => restoring.repair(damaged), context);
-  expect(logs.some((text) => text.includes('no other server has it'))).toBe(!catchesUp);
-  expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
-});
+  ['one peer has no snapshot at first, but gets one later', true],
+  ['neither peer ever has a snapshot', false],
+])(
+  'a damaged history segment is repaired if any peer eventually has a snapshot, and is declared lost otherwise (%s)',
+  async (_, catchesUp) => {
+    const { chat } = played(roundsOf(9));
+    const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+    const files = memoryStorage();
+    const head = { round: 5, position: chat.position, size: 0, segments: [] };
+    const file = await files.keep('snapshots', 5, snapshotChunks(head, chat.beginSnapshot()));
+    const asked: number[] = [];
+    const isEmpty = (peer: number) => asked.push(peer) === 1 || peer !== asked[0] || !catchesUp;
+    const restored = jest.fn();
+    const context = { chat, history: new History([damaged], 2), restored };
+    const logs = await logOf({ files, file, isEmpty }, 20, (restoring) => restoring.repair(damaged), context);
+    expect(logs.some((text) => text.includes('no other server has it'))).toBe(!catchesUp);
+    expect(restored).toHaveBeenCalledTimes(Number(catchesUp));
+  },
+);
 
 test('a repair keeps using a snapshot that it has already fetched, even if the only peer that had it is wiped afterwards', async () => {
   const { chat } = played(roundsOf(9));
@@ -163,7 +166,7 @@ test.each([
   ['before the first chunk has arrived', 0],
   ['after the last chunk has arrived', 1],
 ])(
-  'a server does not store a history segment that it fetches for a repair if an erasure makes the segment obsolete %s',
+  'a history segment that is being fetched for a repair is discarded if an erasure makes it obsolete meanwhile (erasure %s)',
   async (_, lookupsInUse) => {
     const files = memoryStorage();
     const own = memoryStorage();
@@ -182,21 +185,24 @@ describe.each(['repair', 'catch-up'])(
     const erasure = { messages: [], floors: [], authors: [], files: [], hasCopies: true };
 
     test.each([
-      ['notes that its disk has deleted text to erase, if that peer had not finished an erasure', [erasure]],
-      ['notes nothing to erase if that peer had finished all erasures', []],
-    ])('%s', async (_, owed) => {
-      const { chat } = played(roundsOf(9));
-      const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
-      const files = memoryStorage();
-      const segment = { ...(await files.keep('history', 0, [Buffer.from('deleted text')])), after: 0, through: 2 };
-      const head = { round: 9, position: chat.position, size: 0, segments: [segment], owed };
-      const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
-      const peers = { files, file, isSilent: (_peer: number, name: string) => name === segment.name };
-      const begin = (restoring: Restoring) => (job === 'repair' ? restoring.repair(damaged) : restoring.start(2));
-      const checkpoints = { hasUnerased: false };
-      await logOf(peers, 1, begin, { chat, history: new History([damaged], 2) }, checkpoints);
-      expect(checkpoints.hasUnerased).toBe(owed.length > 0);
-    });
+      ['the peer had an unfinished erasure', [erasure]],
+      ['the peer had finished all erasures', []],
+    ])(
+      'records that its own disk now holds deleted text only if the peer had not finished erasing that text (%s)',
+      async (_, owed) => {
+        const { chat } = played(roundsOf(9));
+        const damaged = { name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 9, after: 0, through: 2 };
+        const files = memoryStorage();
+        const segment = { ...(await files.keep('history', 0, [Buffer.from('deleted text')])), after: 0, through: 2 };
+        const head = { round: 9, position: chat.position, size: 0, segments: [segment], owed };
+        const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
+        const peers = { files, file, isSilent: (_peer: number, name: string) => name === segment.name };
+        const begin = (restoring: Restoring) => (job === 'repair' ? restoring.repair(damaged) : restoring.start(2));
+        const checkpoints = { hasUnerased: false };
+        await logOf(peers, 1, begin, { chat, history: new History([damaged], 2) }, checkpoints);
+        expect(checkpoints.hasUnerased).toBe(owed.length > 0);
+      },
+    );
   },
 );
 

@@ -14,7 +14,7 @@ test('the commit latency of a round is measured from the first Accept message in
   expect(timer.elapsedMs(0, NEXT, 45)).toBe(5);
 });
 
-test('no commit latency is measured for a round whose Accept message was not seen, even if an earlier round used the same slot of the timer', () => {
+test("no commit latency is recorded for a round whose Accept message was not seen, instead of a wrong one from an earlier round's start time", () => {
   const timer = new AgreementTimer();
   timer.onMessage(accept(0), 10);
   expect([timer.elapsedMs(1, FIRST, 20), timer.elapsedMs(TIMED_ROUNDS, FIRST, 20)]).toEqual([undefined, undefined]);

@@ -92,7 +92,7 @@ test('after a lost round, a logged login that refers to the lost events is still
   expect([2, 3].map((position) => chat.epochs.has({ position, epoch: 'x' }, chat.position))).toEqual([true, false]);
 });
 
-test('a repair reports the commands other than posts that it drops because their session was opened in a lost round, as one might have removed a person', () => {
+test('if a session was opened in a lost round, a repair drops its later commands and lists those that are not posts, because one of them may have removed a person', () => {
   expect(replayed(LOST, send(2, 1, { type: 'remove-person', who: 'nick1', text: '' })).refusedAtMs).toEqual([6000]);
 });
 

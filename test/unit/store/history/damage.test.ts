@@ -147,7 +147,8 @@ test('after any bit flips in the history, each message either has its latest tex
         await keep(all.slice(-some.length));
       }
       for (const [segment, place] of places) await flip(disk, history.segments.slice(1), segment, place);
-      // A restarted server has to read the segments' directories too.
+      // The second reader acts as a restarted server: it has no cached table of contents for any segment, so it must read those from
+      // disk too.
       for (const reader of [history, new History(history.segments, history.position)]) {
         const query = { room: 'lobby', before: MESSAGES + 1, limit: MESSAGES, floor: 0 };
         const { runs, later } = await finish(readPageWithLater(reader, query), storage);

@@ -72,12 +72,12 @@ export function runsFrom(events: readonly ChatEvent[]): Runs {
   return runs as unknown as Runs;
 }
 
-/** Whether the run reaches a segment boundary, of which there is one every `every` events. */
+/** Returns whether this run (a batch of consecutive events) ends a history segment. Segments end after every `every` events. */
 export function isTurn(run: EventRun, every: number): boolean {
   return Math.floor((run.position - 1) / every) < Math.floor(lastPositionOf(run) / every);
 }
 
-/** Some texts are so long that a few fill a block. */
+/** Generates message texts. Some are so long that a few of them fill a storage block, so that tests cover block boundaries. */
 const text = fc.oneof(
   { arbitrary: fc.string({ maxLength: 12 }), weight: 15 },
   { arbitrary: fc.constantFrom('A'.repeat(3000), 'b'.repeat(20_000)), weight: 1 },

@@ -296,7 +296,8 @@ test('erasing removes every byte of a message and its edits, and nothing else, f
         .map((message) =>
           isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message,
         );
-      // The retention limit is given as a message count here, so its event position is only a lower bound.
+      // `floor` counts the messages that retention deletes. It also serves as the log position up to which events are deleted, which
+      // is safe because a message's position is never lower than its number.
       const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
       erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);

@@ -126,7 +126,7 @@ describe('after the first start on a data folder was killed', () => {
         },
       );
       const closed = untilClosed(maker);
-      // The writer first creates the folder. Each iteration kills it a little longer after that.
+      // Waits until the child process has created the data folder, and kills it after a delay that grows with each iteration.
       while (!existsSync(folder)) await new Promise((resolve) => setTimeout(resolve, 1));
       await new Promise((resolve) => setTimeout(resolve, delayMs));
       maker.kill('SIGKILL');

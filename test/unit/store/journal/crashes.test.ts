@@ -190,7 +190,7 @@ describe('erasing deleted data from the journal', () => {
     expect(holding(files, 'secret')).toEqual([]);
   });
 
-  test('spares files that were moved to `damaged` afterwards when the same erasure is repeated, but deletes them in the next erasure', async () => {
+  test('keeps files that were moved to the `damaged` folder after the erasure if that same erasure runs again, but deletes them in the next erasure', async () => {
     const files = new VirtualFiles();
     const storage = await withSecret(files);
     await storage.erase(0, 'first');

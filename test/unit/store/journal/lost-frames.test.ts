@@ -135,7 +135,8 @@ test.each<[string, boolean, (files: VirtualFiles) => void]>([
   const { files, running, rounds } = await journalWith(inOrder(3));
   expect(await running.scrubJournal(true)).toBe(false);
   harm(files);
-  // Skip this write when the marker is damaged, because writing the marker again would repair it before the scrub.
+  // The cases with damaged bytes skip this write, because it would rewrite the `last-write` marker file and so repair a damaged marker
+  // before `scrubJournal` could find it.
   if (!isThorough) await running.write([{ state: hardState(1, 3) }]);
   expect([await running.scrubJournal(isThorough), await running.scrubJournal(true)]).toEqual([true, false]);
   expect(await rounds()).toEqual([0, 1, 2]);

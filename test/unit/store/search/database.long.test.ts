@@ -15,7 +15,10 @@ import { NO_PROGRESS } from '../../../../src/store/search/tasks';
 import { filesWith } from '../../../support/harness/files';
 
 const MESSAGES = 1500;
-/** Each message has a unique word. FTS5 compresses shared prefixes, so the word's end must identify it. */
+/**
+ * Returns the end of a word that appears only in this message. Tests search the index files for it, and not for the whole word, because
+ * SQLite's full-text index (FTS5) does not store a prefix that a word shares with the previous one.
+ */
 const endOf = (messageIndex: number) => `q${messageIndex}q${messageIndex}q`;
 const wordOf = (messageIndex: number) => `${(messageIndex * 7919).toString(36)}zzzzzzzz${endOf(messageIndex)}`;
 
@@ -207,7 +210,8 @@ describe('in a large SQLite search index,', () => {
   });
 
   test("an erased word does not remain in the index file as the key of a page in SQLite's full-text index (FTS5)", () => {
-    // These words differ only at their ends, so a page's key is its whole first word.
+    // FTS5 keys a page by the shortest prefix that sets its first word apart. These words differ only at their ends, so keys are
+    // whole words.
     fill(MESSAGES, (index) => [...'abcd'].map((last) => `ж${endOf(index)}${last}`).join(' '));
     const file = readFileSync(path.join(folder, 'index.db'), 'utf8');
     const keys = Array.from(file.matchAll(/0жq(\d+)q\1q[bcd]/g), ([, index]) => Number(index));

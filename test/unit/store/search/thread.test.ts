@@ -23,7 +23,7 @@ test("the search index's worker thread exits when it is idle or has indexed a lo
   };
   const index = indexInThread(folder, timers);
   await index.run({ type: 'clear', progress: PROGRESS });
-  // These blocks need not be valid. The index ignores them, because `after` does not match its position.
+  // The blocks only need a size, not valid content: the index skips them, because `after` is not the log position that it has reached.
   const add = (bytes: number, hasMore: boolean) =>
     index.run({ type: 'add', blocks: new Uint8Array(bytes), after: 0, hasMore, position: 1, epoch: '', erasures: [] });
   await add(9_000_000, true);

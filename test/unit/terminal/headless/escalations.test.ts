@@ -12,7 +12,7 @@ test.each([
   [true, 2],
   [false, 0],
 ])(
-  '--plain repeats an urgent page until it ends; with notifications paused and allow-urgent set to %s, the bell rings %i times',
+  '--plain repeats a page until it ends, and rings during a notification pause only if urgent messages are allowed (allowed: %s, rings: %i)',
   (on, rings) => {
     const reader = { write: jest.fn(), ring: jest.fn(), isSilenced: () => true };
     const escalations = new Escalations({ subscribe: () => {} }, reader);

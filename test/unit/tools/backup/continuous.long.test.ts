@@ -149,7 +149,7 @@ test('a continuous backup writes only new data, writes nothing for an idle chat,
   await expect(textsIn(folder, { atMs: 1 })).rejects.toThrow('give --at a later time');
 });
 
-test('a continuous backup does not fetch log rounds again that precede its last stored piece of the log, unless it merges earlier pieces', async () => {
+test('a repeated continuous backup skips log rounds that it has already stored, instead of downloading all rounds since the last snapshot again', async () => {
   const folder = newFolder();
   await settled(folder);
   const skipped: number[] = [];
@@ -170,7 +170,7 @@ test('a continuous backup does not fetch log rounds again that precede its last 
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test("a continuous backup reuses none of a restore point's stored log if the last rounds of that log differ from the cluster's log", async () => {
+test('if the last log rounds in a backup differ from those of the cluster, the next backup stores the log anew instead of reusing the stored log files', async () => {
   const folder = newFolder();
   await settled(folder);
   await (await restorePointsIn(folder)).write('rounds/other', Buffer.of(1));
@@ -209,7 +209,7 @@ test('two concurrent backup runs leave readable restore points', async () => {
   }
 });
 
-test('pruning deletes the objects that only expired restore points need, and spares recent objects of another writer', async () => {
+test('pruning a backup deletes the files that only expired restore points need, but keeps recent files that a concurrent backup may be writing', async () => {
   const folder = newFolder();
   await backUp(folder);
   await post(30);
@@ -232,7 +232,7 @@ test('pruning deletes no object while the index of any restore point is unreadab
   expect(readdirSync(path.join(folder, 'history'))).toEqual(segments);
 });
 
-test('a backup run rewrites a missing object at once, and a damaged one when it verifies that object', async () => {
+test('the next backup rewrites a missing backup file at once, but rewrites a damaged file only when it verifies the content of that file', async () => {
   const folder = newFolder();
   await settled(folder);
   rmSync(path.join(folder, 'rounds'), { recursive: true });
@@ -243,7 +243,7 @@ test('a backup run rewrites a missing object at once, and a damaged one when it 
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test("a backup run rewrites a log piece of the newest restore point that another host's interrupted upload has truncated", async () => {
+test('if a backup file with log rounds is found truncated, as after an interrupted upload, the next backup writes it again and all messages can be restored', async () => {
   const folder = newFolder();
   await post(1, 1);
   await settled(folder);
@@ -252,7 +252,7 @@ test("a backup run rewrites a log piece of the newest restore point that another
   expect(await textsIn(folder)).toEqual(posted);
 });
 
-test('a damaged piece of the stored log is not counted as repaired if the new restore point does not need that piece', async () => {
+test('a damaged log file in a backup is not counted as repaired if the new restore point does not need that file', async () => {
   const folder = newFolder();
   await settled(folder);
   await post(1, 1);

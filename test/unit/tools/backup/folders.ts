@@ -31,8 +31,8 @@ export function backupOf({ state, runs, round }: World): Promise<string> {
 }
 
 /**
- * Yields the copies that result if a backup run happens while the backup is being copied. In each copy, the first few entries (in sorted or
- * reverse order) come from `before`, and the rest from `after`.
+ * Simulates copying a backup folder while a new backup is being written into it. Each yielded copy takes its first few entries (in sorted
+ * or reverse order) from `before`, the folder before the new backup, and the rest from `after`.
  */
 export function* mixturesOf(before: string, after: string): Iterable<string> {
   const names = readdirSync(before).sort();

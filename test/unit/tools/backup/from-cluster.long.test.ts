@@ -34,7 +34,7 @@ beforeAll(async () => {
   cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536 });
   client = cluster.client('alice', () => {});
   client.post({ type: 'join', room: 'lobby' });
-  // A large round that follows an almost full segment makes that segment twice as large.
+  // The second batch is one large log round. It lands in an almost full history segment, which thus grows to twice the usual size.
   await post(20);
   await post(60);
 });
@@ -77,7 +77,8 @@ const textsIn = async (folder: string) => (await messagesIn(folder)).map(({ text
 
 test('an incremental backup fetches only new or damaged history segments, and deletes unneeded files after a day', async () => {
   const folder = newFolder();
-  // A small early checkpoint has one segment, which the first full checkpoint replaces. Only the segments after that stay.
+  // The servers' first snapshot may have a single small history segment, which they later replace. Back up until there are two segments,
+  // so that the test works with segments that no longer change.
   let earlier = await copy(folder);
   while (earlier.snapshot.segments.length < 2) earlier = await copy(folder);
   const [first, ...others] = earlier.snapshot.segments.map(({ name }) => name);

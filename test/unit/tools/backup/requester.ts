@@ -7,8 +7,8 @@ import { PATIENCE_MS, until } from '../../../support/harness/until';
 const codec = createPeerCodec('test');
 
 /**
- * Sends a request. A status request is repeated while the servers hold an election. A real backup waits for the election to end, but the
- * tests shorten its pauses too much for that.
+ * Sends a request, and repeats a status request for as long as the servers are electing a leader. The backup tool normally waits for an
+ * election by itself, but the tests shorten its retry pauses so much that it would give up too early.
  */
 export async function requestOutsideElections(requester: Requester, payload: Uint8Array) {
   let bytes: Uint8Array | undefined;

@@ -77,7 +77,8 @@ test('a restored data folder passes verification, and has the people and rooms b
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   expect(snapshot?.segments).toEqual((await load(backup)).segments);
-  // A restore ends all sessions, which updates each device's last use and each person's message count. Closing them here does the same.
+  // A restore ends all sessions, which updates each device's last use and each person's message count. The original chat's sessions are
+  // closed too, so that the two states can be compared.
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<{ key: string; marks?: Marks }> = []) =>
@@ -195,7 +196,7 @@ test('any damaged file of a backup is noticed before anything is written', async
   for (const { name } of [{ name: 'backup.json' }, file, ...segments]) {
     damage(backup, name);
     await expect(restore(backup, folder)).rejects.toMatchObject({ status: 65, message: expect.stringContaining(name) });
-    // Applying the same damage a second time reverts it.
+    // `damage` is its own inverse, so this second call repairs the file before the next one is damaged.
     damage(backup, name);
   }
   expect(readdirSync(folder)).toEqual([]);

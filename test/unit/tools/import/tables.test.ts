@@ -1,4 +1,7 @@
-/** If an export omits a setting, an import silently resets it to its default. So each table must be listed here as exported or not. */
+/**
+ * If an export omits a setting, an import silently resets that setting to its default. To prevent such omissions, each table of the chat
+ * state must appear in one of the lists below, which say whether the table is exported.
+ */
 
 import { TABLES } from '../../../../src/chat/snapshot';
 

@@ -565,7 +565,7 @@ describe('in JSON Lines exports and imports,', () => {
     ['an earlier username', [{ type: 'person', nick: 'a', otherNicks: [...'bcdef'] }]],
     ['the end date', [{ type: 'person', nick: 'a', until: time }]],
     ['the e-mail address of a bot', [{ type: 'person', nick: 'a', role: 'bot', email: 'a@example.org' }]],
-  ])('the import report counts the skipped item "%s"', async (what, records) => {
+  ])('an import skips data that the chat cannot store, and counts it in its report (%s)', async (what, records) => {
     const { report } = await imported({ all: jsonl(...records) });
     expect(report.filter((line) => line.includes('skipped:'))).toEqual([expect.stringContaining(`1 skipped: ${what}`)]);
   });

@@ -150,7 +150,7 @@ test.each<[string, readonly BackupHealth[], readonly string[]]>([
     ['the backup to /mnt on node2 is on the same disk as the data'],
   ],
 ])(
-  'for a continuous backup to %s, the backup status reports %j cause the health warnings %j',
+  'the health checks warn about a continuous backup that is missing, old, failing or on the data disk (target: %s, reports: %j, warnings: %j)',
   (to, backups, warnings) => {
     const found = { ...withAll({ uptimeMs: DAY_MS }), backups };
     const backup = { to, everyMinutes: 5, keepDays: 7 };

@@ -28,7 +28,7 @@ export function expiringIn(days: number): Probe['certificate'] {
 
 export const NO_ANSWER = { status: 0, error: 'timeout', certificate: undefined };
 
-/** Returns how a probe made by the server `from` differs from a successful one. */
+/** A function that returns the fields to override in a successful probe of a gateway. `from` is the ID of the server that probes. */
 export type ChangeProbe = (probe: Probe, from: number) => Partial<Probe> | false;
 
 export function server(id: number, fields: Partial<ServerStatus> = {}, change?: ChangeProbe): ServerStatus {
