@@ -373,7 +373,7 @@ testPage(
     const remove = async (...words: string[]) =>
       (await synod(['people', 'remove', ...words, '--config', cluster.config])).stderr;
     expect(await remove('dan', '--keep-links')).toContain('join link 2, which dan may know, is still open');
-    expect(await remove('eve')).toContain('join link 2, which eve may know, has ended');
+    expect(await remove('eve')).toContain('join link 2, which eve may know, was revoked');
   },
   { closed: true },
 );
