@@ -21,7 +21,7 @@ const POLL_MS = 200;
 export class AimedDamage {
   constructor(private readonly context: FaultContext) {}
 
-  /** Damages the same history segment on all servers, running or stopped. Neighbouring servers are hit in different chunks. */
+  /** Damages one history segment on every server. The damaged chunk varies by server, so that intact copies of all chunks remain. */
   damageSegment(fault: Fault): string | undefined {
     const { cluster } = this.context;
     const path = this.isHealthy ? pick(commonSegments(cluster), fault.who) : undefined;
@@ -60,7 +60,7 @@ export class AimedDamage {
     const path = hits.length === servers.length ? 'a journal repaired while all others were damaged too' : undefined;
     const done = hits.map(({ slot, file, ...extent }) => {
       this.awaitMending(slot, path);
-      // The first bytes of a journal file are its seed, which is needed to read any frame. Sometimes the damage hits exactly those.
+      // A journal file begins with a random seed, without which none of its frames can be verified. Sometimes damage only that seed.
       const within = extent.from === 0 && fault.aim < 0.3 ? { from: 0, to: SEED_BYTES } : extent;
       return `${slot.host.name}: ${slot.disk.damage(file, varied(fault.how, slot), within)}`;
     });
@@ -75,7 +75,7 @@ export class AimedDamage {
     const hasRounds = (slot: ServerSlot) =>
       !victims.includes(slot) && (slot.disk.durable.state?.committed ?? 0) >= first;
     if (!this.isHealthy || first === 0 || !servers.some(hasRounds)) return undefined;
-    // A write in progress may truncate the log further.
+    // Skip the fault while a victim is writing to its disk. That write may truncate its log further, beyond what another server can supply.
     if (victims.some(({ watched }) => watched?.shell.commit.bytes !== 0)) return undefined;
     const done = victims.flatMap((slot) => {
       this.stop(slot, fault);
@@ -127,12 +127,14 @@ export class AimedDamage {
   }
 
   /**
-   * Finds, in each journal file, consecutive frames that can hold only rounds in this range. The journal's last frame is never included.
+   * Finds the parts of a server's journal that can be damaged without losing any Paxos round outside `rounds`. The journal is a sequence of
+   * frames, one for each write. The last frame is never included, because damage there would look like an interrupted write.
+   * @returns at most one byte range for each journal file, which covers consecutive frames
    */
   private spareFrames(slot: ServerSlot, rounds: Extent): readonly (Extent & { readonly file: string })[] {
     const frames = this.framesOf(slot);
-    // The neighbouring frames limit which rounds a frame normally holds. A rewritten journal can break that rule, so the frame's own values
-    // are checked too.
+    // The frames before and after a frame record how far the log had got, which normally bounds the rounds in that frame. This does not
+    // hold in a journal that was rewritten, so also check the rounds of the values that the frame really holds.
     const isWithin = ({ round }: AcceptedValue) => rounds.from <= round && round < rounds.to;
     const spare = frames.filter((frame, at) => {
       const before = frames[at - 1];
@@ -153,8 +155,9 @@ export class AimedDamage {
   }
 
   /**
-   * The frames that a server's journal needs; none if one of them is missing. A write in progress is left out, because a power loss may
-   * lose it, and damage to the frame before it would then look like a torn write (ADR 5).
+   * Parses the frames (one for each write) that are still in use in a server's journal. Returns none if one of them is unreadable. A write
+   * in progress is left out: a power loss may undo it, so that the frame before it becomes the last one, and a server takes damage to its
+   * last frame for an interrupted write (ADR 5).
    */
   private framesOf(slot: ServerSlot): readonly (Frame & { readonly file: string })[] {
     const { files } = slot.disk;
@@ -197,7 +200,7 @@ export function commonSegments({ servers }: VirtualCluster): readonly string[] {
   return first.filter((path) => others.every((paths) => paths.includes(path)));
 }
 
-/** The chunks of an undamaged segment. The last one is its directory, with the trailer. */
+/** The byte ranges of the chunks in an undamaged history segment. The last range holds the segment's directory and trailer. */
 export function chunksIn(file: VirtualFile): readonly Extent[] {
   const length = file.read(file.size - TRAILER_BYTES, TRAILER_BYTES).readUInt32BE();
   const at = file.size - TRAILER_BYTES - length;

@@ -27,20 +27,21 @@ const AUTHOR = 9200;
 const READER = 9201;
 const ACT_MS = 200;
 /**
- * Matches the marks of messages. All versions of an edited message have the same mark. A file repeats its mark, and only the first one in a
- * chunk is matched: the last may be cut off, and look like another mark together with the next byte on disk.
+ * Matches the mark (unique string) of a message, such as `erasable-7!`. Edits keep the mark. An uploaded file consists of many copies of
+ * its mark, of which the lookbehind skips all but the first in each stored chunk. The reason is that the last copy may be cut off, and
+ * could then read as another message's mark together with the bytes that follow it on disk.
  */
 const MARKS = /(?<!erasable-\d+!\xff\d+ )erasable-\d+!/g;
 const EDITS = /erasable-\d+! at [\d.]+;/g;
 const FORGED = 'forged';
-/** How many messages are searched for at the end, and how many files are read. */
+/** How many messages the final search must return. `FILES` is how many uploaded files are downloaded and compared at the end. */
 const FOUND = 15;
 const FILES = 3;
 const LAST_PAGE = 'last page';
 /** Errors that are normal here: the message was just deleted or belongs to somebody else, or the author cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
 
-/** Binary content with the mark in each chunk. Larger files have more chunks than a client sends at once. */
+/** The content of a test file, which repeats the message's mark. Its size varies, so that some uploads need several batches of chunks. */
 function contentOf(mark: string): Buffer {
   const parts = 1 + ((187 * Number(mark.replace(/\D/g, ''))) % 230);
   return Buffer.from(Array.from({ length: parts }, (_, at) => `\xff${at} ${mark}`).join(''), 'latin1');
@@ -91,7 +92,8 @@ class Participant {
   private onEvent(event: ClientEvent): void {
     const messages = 'messages' in event ? event.messages : 'text' in event ? [event] : [];
     for (const mark of messages.flatMap(({ text }) => text.match(MARKS) ?? [])) {
-      // A page of history may have been sent before the deletion and arrive after it. So the only page that is checked is the final one.
+      // A deleted message may legitimately appear in a page of history that was sent before the deletion and arrived after it. So of all
+      // pages, only the one that is requested at the end of the run must be free of deleted messages.
       if (this.deleted.has(mark) && (event.type !== 'history' || event.id === LAST_PAGE))
         throw new Violation('erased', `${this.nick} got ${mark} after it was deleted`);
     }
@@ -119,7 +121,7 @@ export class Author {
   private readonly random: Random;
   private made = 0;
   private isFinishing = false;
-  /** The last files as the reader downloaded them, by mark; undefined until all downloads have finished. */
+  /** The most recent uploads as the reader downloaded them, by their message's mark; undefined until all downloads have finished. */
   private downloads: ReadonlyMap<string, Buffer | Error> | undefined;
 
   constructor(
@@ -132,7 +134,10 @@ export class Author {
     this.author.process.timers.every(ACT_MS, () => this.act());
   }
 
-  /** Deletes one more message. @returns a condition that holds once all servers have erased everything and the author was told */
+  /**
+   * Starts the final phase, in which the author posts and deletes one more message, and the data for `verify` is fetched.
+   * @returns a function to poll, which advances the phase and returns true once all servers have erased the message and the data is there
+   */
   finish(): () => boolean {
     const { author, reader, cluster } = this;
     let step: 'post' | 'delete' | 'erase' | 'read' = 'post';
@@ -245,7 +250,7 @@ export class Author {
     };
     if (dice < 0.7) this.post(edit);
     else if (dice < 0.85) this.post({ type: 'delete', room: ROOM, index });
-    // The edit and the deletion usually land in the same round.
+    // Send an edit and a deletion of the same message together, so that they are usually committed in the same round.
     else if (dice < 0.9) this.post(edit, { type: 'delete', room: ROOM, index });
     else if (dice < 0.95) this.post({ type: 'delete', room: ROOM, index }, edit);
     else this.reader.process.guard(() => this.reader.client.post({ ...edit, text: FORGED }))();

@@ -9,7 +9,7 @@ interface Bound {
   readonly max: number;
 }
 
-/** @returns how many bounds were checked */
+/** Throws a Violation if one of the server's queues exceeds its limit. @returns how many queues were checked */
 export function checkBounds({ id, core, shell }: Watched): number {
   const { context } = core as unknown as CoreInternals;
   const { limits } = context.options;
@@ -27,7 +27,7 @@ export function checkBounds({ id, core, shell }: Watched): number {
     { what: 'readings', value: files.readings + files.queue.length, max: readings },
   ];
   for (const { what, value, max } of bounds) {
-    // This fails if one of the private fields that are read above has been renamed.
+    // The values come from private fields through unchecked casts. If such a field is renamed, fail instead of comparing undefined.
     invariant(Number.isFinite(value), `there are no ${what} to look at`);
     if (value > max) throw new Violation('bounded', `server ${id} has ${value} ${what}, at most ${max}`);
   }

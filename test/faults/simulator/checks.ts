@@ -42,7 +42,7 @@ import { Starts } from './starts';
 import { firstDifference } from './states';
 import { Violation } from './trace';
 
-/** The private fields of a server's core, which only the checks read. */
+/** The private fields of `ServerCore` that the simulator's invariant checks read through a cast. */
 export interface CoreInternals {
   readonly replica: Replica;
   readonly applier: Applier;
@@ -51,7 +51,7 @@ export interface CoreInternals {
   readonly checkpoints: Checkpoints;
 }
 
-/** The private fields of the I/O shell around the core. */
+/** The private fields of a running server's I/O layer (the "shell" around `ServerCore`) that the simulator accesses. */
 export interface ShellInternals extends RunningServer {
   perform(effects: readonly ServerEffect[]): void;
   readonly core: ServerCore;
@@ -67,7 +67,7 @@ export interface Watched {
   readonly disk: VirtualDisk | undefined;
 }
 
-/** A server's host as the checks see it, whether it runs or not. */
+/** What the invariant checks know about a server's host. `watched` is undefined while the server is not running. */
 export interface CheckedHost {
   readonly id: number;
   readonly disk: VirtualDisk;
@@ -88,18 +88,21 @@ interface Seen {
 
 /** The expensive checks run once per this many events of a server. */
 const FULL_CHECK_EVERY = 16;
-/** The largest allowed error of the log's clock. Simulated clocks are at most an hour off, except for one that may be off by days. */
+/**
+ * How far a round's timestamp may be from the true time. Faults shift the clocks by at most an hour. One host's clock may be off by days,
+ * but that time must never get into the log.
+ */
 const CLOCKS_DIFFER_MS = 2 * 3_600_000;
 /**
- * A step back of the log's clock by less than this is a violation, because servers must smooth over small differences between the clocks of
- * successive leaders. Larger steps back are corrections of a wrong clock.
+ * The log's time must never go back by less than this. So small a step would come from the slightly different clocks of successive leaders,
+ * which servers must hide. A larger step back is allowed, because it corrects a clock that was wrong.
  */
 const LEADERS_DIFFER_MS = 1000;
 /** How many of the latest rounds are checked for still being stored on a quorum. */
 const REMEMBERED_ROUNDS = 32;
-/** The most work that one command can cause under the limits of config.ts, in bytes. */
+/** The most work that one command can cause under the limits of config.ts. The state machine measures work in bytes. */
 const ONE_COMMAND_WORK = 20_000;
-/** The work that a consumer's `advance` command may cause for each reply that it carries, in bytes. */
+/** The work (in bytes) allowed for each reply in an `advance` command, with which a bot posts its replies to a batch of messages. */
 const ONE_ANSWER_WORK = 2500;
 
 export class Checks {
@@ -111,7 +114,7 @@ export class Checks {
   private readonly digests: string[] = [];
   /** The text of every message in the log, by position. */
   private readonly messages = new Map<number, string>();
-  /** Identifies each post by its text, or by its command for greedy accounts, which repeat their texts. */
+  /** An identifier for each committed post, to detect duplicates: its text, or its session and sequence number if texts may repeat. */
   private readonly posts: string[] = [];
   /** The account numbers of the greedy member (greedy.ts) and of all accounts that it has created. */
   private readonly greedy = new Set<number>();
@@ -122,9 +125,9 @@ export class Checks {
   private readonly promised = new Map<string, Ballot>();
   /** For each incarnation of a server, the round after the last one in which it voted. */
   private readonly acceptedEnd = new Map<string, number>();
-  /** The vote count that each incarnation has announced. */
+  /** The highest vote count that each incarnation of each server has reported in its Accepted messages. */
   private readonly votes = new Map<string, number>();
-  /** All announced votes, as `server.incarnation round`. */
+  /** Every vote that a server has sent, in the form `server.incarnation round`. */
   private readonly accepted = new Set<string>();
   /** The incarnation in which each server last promised or voted. It may have lost its disk since. */
   private readonly lastVotedIn = new Map<number, number>();
@@ -137,7 +140,7 @@ export class Checks {
   private readonly repeats = new Repeats();
   /** How many admin actions of the simulated members the audit room has recorded. */
   private audited = 0;
-  /** The last round with a `checkpoint` entry, or -1. */
+  /** The last round whose log entries asked the servers to write a new snapshot (a `checkpoint` entry), or -1. */
   private checkpointRequestedIn = -1;
   /** An image of the reference state, cached until the next round is chosen. */
   private referenceImage: ChatImage | undefined;
@@ -146,7 +149,10 @@ export class Checks {
   count = 0;
   /** The health notices to admins, by position. */
   readonly notices = new Map<number, { readonly text: string; readonly person: string }>();
-  /** The texts of the data loss reports; undefined as long as every block has an intact copy, so that no loss may be reported. */
+  /**
+   * Collects the texts of the servers' data loss reports. It is undefined, and any such report is a violation, until a fault destroys all
+   * copies of some data.
+   */
   losses: string[] | undefined;
   /** Gets the events of each round as soon as it is chosen. */
   onRound: ((events: readonly ChatEvent[]) => void) | undefined;
@@ -187,7 +193,7 @@ export class Checks {
     return this.generations.at(-1) ?? [];
   }
 
-  /** The checks for a cluster that was rolled back to its first `rounds` rounds. */
+  /** Creates a new checker that knows only the first `rounds` chosen rounds, for use after the whole cluster was rolled back. */
   asOf(rounds: number): Checks {
     const earlier = new Checks(this.hosts, this.founders, this.isLost, this.wallMs, this.paths);
     for (let round = 0; round < rounds; round += 1) {
@@ -215,7 +221,7 @@ export class Checks {
     return this.reference.roomsByKey.get(room)?.messages ?? 0;
   }
 
-  /** Counts the messages among these events. Returns undefined if one of them may expire, or if its room was deleted. */
+  /** Counts the messages among these events. Returns undefined if any of them is in a room with retention, or in a deleted room. */
   lastingMessages(events: readonly Pick<ChatEvent, 'room' | 'position'>[]): number | undefined {
     const messages = events.filter(({ room, position }) =>
       this.rooms.get(room)?.some((one) => one.position === position),
@@ -237,7 +243,7 @@ export class Checks {
     return this.messagesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
   }
 
-  /** Checks that a starting server has loaded its promise and its peers' vote summaries from disk. */
+  /** Checks that a starting server has loaded from disk its own promise, and what it had recorded about its peers' votes. */
   onStarted(server: Watched): void {
     const { id, core, disk } = server;
     this.starts.onStarted(server);
@@ -247,7 +253,7 @@ export class Checks {
     const state = disk?.durable.state;
     this.seenOf(core).stored = state?.committed ?? 0;
     if (memory.hasGaps) this.paths.take('a start without some committed rounds');
-    // The server may just have installed a peer's snapshot from a later generation. Its stored state is then out of date.
+    // Skip the check if the server has just installed a peer's snapshot from after a membership change, which supersedes the state on disk.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
     this.count += 1;
     const isHeard = state.voteSummary.every(({ ballot, votes }, position) => {
@@ -258,7 +264,7 @@ export class Checks {
     throw new Violation('restarts', `server ${id} starts without all that is on its disk`);
   }
 
-  /** Runs after each event of a server. */
+  /** Checks a server's invariants. The simulator calls this after each event that the server has handled. */
   after(server: Watched): void {
     const opened = server.core as unknown as CoreInternals;
     const { replica, applier } = opened;
@@ -276,7 +282,10 @@ export class Checks {
     if (seen.events % FULL_CHECK_EVERY === 0) this.checkFully(server, opened);
   }
 
-  /** Checks a message to peers: it breaks no promise, claims only what is durable, and omits no vote. */
+  /**
+   * Checks a message that a server sends to its peers. It must not break an earlier promise, report a vote or promise that is not on disk
+   * yet, or leave out a value that the server has accepted.
+   */
   checkSent(server: Watched, { message }: PeerEnvelope): void {
     if (message.type === 'Accept') return this.checkProposal(server, message);
     if (message.type === 'RecoverReply') return this.checkPageComplete(server, message);
@@ -290,7 +299,7 @@ export class Checks {
         this.incarnationKey(server),
         Math.max(message.votes, this.votes.get(this.incarnationKey(server)) ?? 0),
       );
-      // A vote is a promise as well.
+      // Voting in a ballot implies the promise not to vote in any lower one.
       this.promise(server, ballot);
       for (const { from, to } of rounds) {
         this.acceptedEnd.set(
@@ -306,8 +315,8 @@ export class Checks {
       this.count += 1;
       this.mayVote(server);
       this.checkPageComplete(server, message);
-      // On a slow disk, the reply may have been built a while ago (peer-requests.ts). So compare its ballot with the promise that the reply
-      // itself states, not with the server's current promise.
+      // A reply waits for the disk before it is sent (peer-requests.ts), and the server may have promised a higher ballot meanwhile. So
+      // compare the granted ballot with the highest promise that the reply itself reports, and not with the server's current one.
       if (compareBallots(message.ballot, message.promised) < 0) {
         const low = showBallot(message.ballot);
         const high = showBallot(message.promised);
@@ -325,12 +334,12 @@ export class Checks {
     }
   }
 
-  /** Whether the sender entered the next generation while the message was waiting for a disk write. */
+  /** Whether the sender has applied a membership change since it built this message, which then waited for a disk write. */
   private hasMovedOn({ core }: Watched, message: PaxosMessage): boolean {
     return senderGeneration(message) !== (core as unknown as CoreInternals).replica.context.memory.generation;
   }
 
-  /** Checks that a later leader proposes only the chosen value for a committed round. */
+  /** Checks that a proposal for an already chosen round, made in a higher ballot, repeats the chosen value. */
   private checkProposal({ id }: Watched, { ballot, round, value }: Accept): void {
     this.paths.onAccept(showBallot(ballot), round, value);
     const known = this.chosen[round];
@@ -343,24 +352,25 @@ export class Checks {
     );
   }
 
-  /** Checks that only a voter votes or promises, as any other server may have lost earlier votes. */
+  /** Checks that a server votes or promises only after it has become a voter. Until then, it may have forgotten its earlier votes. */
   private mayVote(server: Watched): void {
     const { id, core } = server;
     const seen = this.seenOf(core);
-    // The server may have become a voter during this very event, before the checks have seen that.
+    // The server may have become a voter during the event that is being handled, in which case `after` has not recorded that yet.
     seen.hasVoted ||= this.isVoter(server);
     if (seen.hasVoted) return;
     throw new Violation('only voters vote', `server ${id} votes or promises, and may have forgotten what it said`);
   }
 
-  /** Checks that a page of accepted values omits neither a committed round nor a later accepted one. */
+  /** Checks that one page of a Promise or RecoverReply lists every value that its sender has committed or accepted in the page's range. */
   private checkPageComplete(server: Watched, page: PromiseMessage | RecoverReply): void {
     const { id, core } = server;
     const { from, next, accepted, committed } = page;
     const { memory } = (core as unknown as CoreInternals).replica.context;
     const { log } = memory;
     if (this.hasMovedOn(server, page)) return;
-    // A RecoverReply need not list values for incarnation 0, for truncated rounds, or if its sender is no voter.
+    // A RecoverReply may list no values if the request only asked for the sender's status (incarnation 0), if the sender has truncated the
+    // requested rounds, or if the sender is not a voter.
     if (page.type === 'RecoverReply' && (page.incarnation === 0 || page.first > from || page.standing !== 'voter'))
       return;
     this.count += 1;
@@ -368,9 +378,10 @@ export class Checks {
     const end = next < 0 ? Math.max(committed, log.end) : next;
     for (let round = from; round < end; round += 1) {
       const held = log.get(round);
-      // A value accepted after the page was built has at least the promised ballot.
+      // Only a value with a ballot below the page's promise must be listed. Any other may have been accepted after the page was built.
       const isOlder = held !== undefined && compareBallots(held.ballot, page.promised) < 0;
-      // If the disk was slow, the server may have learned since that the round is committed, without ever accepting it.
+      // While the page waited for the disk, the server may have fetched a committed value that it never voted for. That one may be missing
+      // too.
       const isLearned = round < memory.committed && !this.accepted.has(`${this.incarnationKey(server)} ${round}`);
       if (told.has(round) || (round >= committed && (!isOlder || isLearned))) continue;
       throw new Violation('nothing is left out', `server ${id} does not tell what it accepted in round ${round}`);
@@ -409,8 +420,8 @@ export class Checks {
   }
 
   /**
-   * Whether the safety rules allow rolling back this server's disk now. Only rollbacks that are safe without timely replies from all peers
-   * count, because a peer may still be paused or have a slow disk.
+   * Whether the safety guarantee covers rolling back this server's disk now. Some rollbacks are safe only if every peer answers the
+   * restarted server in time. Those are refused here, because a peer may be paused or have a slow disk.
    * @param servers all servers of the cluster, including those that are joining or leaving
    */
   mayRollBack({ id }: Watched, servers: readonly CheckedHost[]): boolean {
@@ -481,7 +492,7 @@ export class Checks {
       const onMessages = (messages: readonly KeptMessage[] = []) => {
         this.count += 1;
         if (isDeepStrictEqual(messages.toReversed(), kept)) return next();
-        // Retention deleted more messages during the read.
+        // If retention has deleted more messages during the read, the difference proves nothing, so read the room again.
         if (this.reference.floorOf(room) > floor) {
           rooms.push(room);
           return next();
@@ -505,13 +516,13 @@ export class Checks {
     return (core as unknown as CoreInternals).replica.context.memory.standing === 'voter';
   }
 
-  /** Whether the server is a member of the latest generation, and has entered it. */
+  /** Whether the server belongs to the cluster after the latest membership change, and has applied that change. */
   private isPresent({ id, core }: Watched): boolean {
     const { generation } = (core as unknown as CoreInternals).replica.context.memory;
     return generation === this.generations.length - 1 && this.members.includes(id);
   }
 
-  /** Whether the server would still be a voter after a crash; without a disk, whether it is one now. */
+  /** Whether the server is a voter and has recorded that on its disk. For a diskless server, being a voter is enough. */
   votesDurably(server: Watched): boolean {
     if (!this.isVoter(server) || !this.isPresent(server)) return false;
     if (!server.disk) return true;
@@ -613,12 +624,12 @@ export class Checks {
       const events = eventsOf(runs.filter(({ kind }) => kind !== 'chunk'));
       this.onRound?.(events);
       for (const { kind, room, position, index, target, text, session, seq, author, nick } of events) {
-        // Greedy accounts repeat their texts, so their posts are told apart by their commands.
+        // Record each post for the check that none is committed twice. Abusive accounts repeat their texts, so use their command's ID.
         if (kind === 'message' && nick === NOTICE_SENDER_NICK) this.onNotice(room, position, text);
         else if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
         if (kind === 'message') this.messages.set(position, text);
         if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
-        // Greedy accounts rename and delete their rooms, which the check of history pages cannot follow.
+        // Leave out the events of abusive accounts. They rename and delete their rooms, and pages.ts tracks rooms only by name.
         if (!this.greedy.has(author)) this.pages.onEvent({ kind, room, position });
         if (kind === 'delete') this.paths.take('a message deleted');
         if (kind === 'delete' || kind === 'edit') {
@@ -627,7 +638,7 @@ export class Checks {
             this.messagesIn(room).map((message) => (message.index === target ? { ...message, text } : message)),
           );
         }
-        // Only the simulated members (c1, c2, …) count their admin actions.
+        // Count only the audit entries of the simulated members (c1, c2, …), because no other client keeps count of its admin actions.
         if (kind === 'audit' && /^c\d/.test(nick)) this.audited += 1;
       }
     }
@@ -665,7 +676,7 @@ export class Checks {
     Object.assign(context, { sendTo: checked });
   }
 
-  /** Checks that a protocol version is activated only after all members have run it. One may have been downgraded since. */
+  /** Checks that the log activates a protocol version only after every member server has run that version at some time. */
   private onVersion(version: number): void {
     if (version <= this.version) return;
     this.count += 1;
@@ -676,13 +687,13 @@ export class Checks {
     throw new Violation('versions', `version ${version} is switched on, which server ${old.join(', ')} never spoke`);
   }
 
-  /** Checks that the server's digest equals the reference's after the same rounds. */
+  /** Checks that a server's state has the same digest as the reference state machine had after the same number of rounds. */
   private onApplied({ id, core }: Watched, opened: CoreInternals, seen: Seen): void {
     const { applier, context, replica, checkpoints } = opened;
     const { applied } = applier;
     this.count += 1;
-    // Check that a server starts each checkpoint that the log requests to replace a damaged snapshot. No other check would notice a skipped
-    // one, because the next regular checkpoint replaces that snapshot too.
+    // When a snapshot is damaged on all servers, a `checkpoint` log entry asks them to write a new one. Check that each server starts to do
+    // so. Skipping it would otherwise go unnoticed, because the next regular snapshot also replaces the damaged one.
     if (applied > this.checkpointRequestedIn && checkpoints.round <= this.checkpointRequestedIn)
       throw new Violation('checkpoints', `server ${id} skips the one of round ${this.checkpointRequestedIn}`);
     if (applied < seen.applied) {
@@ -700,8 +711,8 @@ export class Checks {
         `server ${id} applied ${applied}, it has ${replica.context.memory.committed}`,
       );
     }
-    // Rounds that were loaded from a snapshot at startup are exempt. In the simulator both versions share one data format, so an old server
-    // may start from a snapshot that a real one would refuse.
+    // A server must not apply rounds of a protocol version that it does not support. Loading a snapshot at startup is exempt: the simulated
+    // versions share one data format, so an old server can load a newer snapshot that a real one would refuse.
     if (seen.applied > 0 && applied > seen.applied && context.chat.cluster.version > core.members.maxVersion) {
       throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
     }
@@ -722,7 +733,7 @@ export class Checks {
     throw new Violation('equal states', `server ${server.id} differs in its ${section} after round ${applier.applied}`);
   }
 
-  /** Checks that a quorum stores a chosen value, counting servers that must recover before they vote. */
+  /** Checks that a majority stores a chosen value. A server that lost its data counts too, as it must refetch the value before it votes. */
   private isRemembered(round: number, value: Uint8Array, ballot: Ballot): void {
     this.count += 1;
     const knowing = this.hosts.filter((host) => this.isLost(host.id) || holds(host, round, value));
@@ -747,7 +758,7 @@ export class Checks {
     throw new Violation('promises', `server ${id} leads in ${name} with ${count}`);
   }
 
-  /** Whether these hosts are a majority of the members in the ballot's generation. */
+  /** Whether these hosts are a majority of the servers that were the cluster's members when this ballot was used. */
   private isQuorum(hosts: readonly CheckedHost[], { counter }: Ballot): boolean {
     const members = this.generations[generationOf(counter)] ?? [];
     return 2 * hosts.filter(({ id }) => members.includes(id)).length > members.length;
@@ -810,7 +821,7 @@ function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
   return promised !== undefined && compareBallots(promised, ballot) >= 0;
 }
 
-/** How many replies each `advance` command in a round carries, by session and sequence number. */
+/** For each `advance` command in a round, the number of bot replies that it posts. The key is its session and sequence number. */
 function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
   const advances = new Map<string, number>();
   for (const entry of entries) {
@@ -825,7 +836,10 @@ function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
   return advances;
 }
 
-/** @returns a function that names a post after its command. Only an `advance` makes several posts, which are then numbered */
+/**
+ * Returns a function that gives each post a unique ID, made of the session and sequence number of the command that posted it. An `advance`
+ * command can post several replies, so the ID ends with the post's number within its command.
+ */
 function postNames(advances: ReadonlyMap<string, number>): (session: string, seq: number) => string {
   const count = new Map<string, number>();
   return (session, seq) => {

@@ -56,8 +56,8 @@ export interface ServerSlot {
   /** The server's disk was rolled back, and it is not a voter again yet. No other fault is injected meanwhile. */
   isOutdated: boolean;
   /**
-   * Set while the server has damage that only its peers can repair, and called once it has its committed rounds again. No fault destroys
-   * data in the meantime.
+   * Set while the server has damage that it can repair only with data from its peers. The function is called once the server has all its
+   * committed rounds again. Until then, no other fault may destroy data.
    */
   whenMended: (() => void) | undefined;
   /** The protocol version of the server's next process, and the newest that it has ever run. */
@@ -67,7 +67,7 @@ export interface ServerSlot {
 
 /** Small, so that journal files roll over during a run. */
 const JOURNAL_FILE_BYTES = 16_384;
-/** The share of new clients that are a further device of a current or former user. */
+/** The share of new clients that sign in as an existing user, on an additional device, instead of as a new user. */
 const RETURNING = 0.4;
 /** The share of clients that connect through a gateway, if there is one. */
 const HOSTED = 0.75;
@@ -93,8 +93,8 @@ export class VirtualCluster {
   servers: readonly ServerSlot[];
   readonly slots: ServerSlot[] = [];
   /**
-   * The membership change in progress. `forgot` holds the servers that have lost data. They may have to recover twice, so they count as
-   * failed until the change is complete.
+   * The membership change in progress. `forgot` holds the servers that have lost data before or during the change. Such a server may have
+   * to recover once more when the change takes effect, so it counts as failed until the change is complete.
    */
   change: { readonly leavers: readonly ServerSlot[]; readonly f: number; readonly forgot: Set<ServerSlot> } | undefined;
   private generation = 0;
@@ -114,7 +114,7 @@ export class VirtualCluster {
   violation: Violation | undefined;
   /** Whether all servers have been voters at the same time. Only then may faults destroy data. */
   isEstablished = false;
-  /** False once a restore has started another log (restores.ts), because the per-round checks can follow only one log. */
+  /** Whether to run the invariant checks of checks.ts. They assume a single log, so restoring a backup (restores.ts) turns them off. */
   checksRounds = true;
   readonly balancers: BalancerSlot[] = [];
   readonly gateways: VirtualGateway[] = [];
@@ -205,8 +205,8 @@ export class VirtualCluster {
   }
 
   /**
-   * Runs when a membership change may have been chosen. The change has a ticket from each member, which names that member's disk. A server
-   * whose disk was wiped since it issued its ticket must recover again.
+   * If a new membership change was chosen, marks the servers that it forces to recover again. The change contains a "ticket" from each
+   * member, which identifies the disk that the member had when it agreed. A server whose disk was wiped since then no longer matches.
    */
   private onGeneration(): void {
     const { generation = 0, tickets = [] } = this.checks.change ?? {};
@@ -297,8 +297,9 @@ export class VirtualCluster {
   mayLose(slot: ServerSlot): boolean {
     if (!this.isEstablished || this.isMending) return false;
     const others = this.servers.filter((one) => one !== slot);
-    // Another server may need this server's copy of a file for a repair. That holds even if this copy is damaged, because it may have the
-    // only intact copy of one chunk. A different version of the same segment is no substitute, because it may be older and shorter.
+    // Do not destroy a file that another server needs to repair its own damaged copy, unless a third server has it intact. Even a damaged
+    // file may be needed, as it can hold the only intact copy of some chunk. A third server's different version of the same segment does
+    // not count, because it may be older and shorter.
     const isNeeded = others
       .flatMap(({ disk }) => disk.damagedFiles)
       .flatMap((path) => slot.disk.versionsOf(path))
@@ -315,8 +316,8 @@ export class VirtualCluster {
   spareFiles(slot: ServerSlot): readonly string[] {
     const { disk } = slot;
     if (this.isMending) return [];
-    // The server must keep one complete snapshot from which its log continues. After a restore there is only one. A
-    // snapshot ahead of the log is still being fetched and may lack segments, so it does not count.
+    // Leave the server at least one complete snapshot from which it can replay its log. (After a restore, it has only one.) A snapshot of a
+    // round beyond the end of the log does not count, because it is still being downloaded and may lack segments.
     const { first, state } = disk.durable;
     const isInLog = (round: number) => round >= first && round <= (state?.committed ?? 0);
     const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\/(\d+)-\w+$/.exec(path)?.[1]));
@@ -326,7 +327,7 @@ export class VirtualCluster {
       .map((path) => [path, ...partsIn(disk, path)])
       .filter((files) => files.every((path) => disk.hasWhole(path)));
     const isSpare = (path: string) => snapshots.some((files) => !files.includes(path));
-    // Only the first and last snapshot part are candidates, because otherwise nearly all damage would hit parts.
+    // A snapshot is split into many part files. Offer only the first and the last for damage, or other files would hardly ever be hit.
     const parts = disk.files
       .paths('parts')
       .filter(isSpare)
@@ -343,7 +344,7 @@ export class VirtualCluster {
     );
   }
 
-  /** A server that the cluster can do without: `wanted` if that is safe, else one that has already lost data. */
+  /** Picks a server to put out of action: `wanted` if the cluster can tolerate that, and otherwise one that has already lost its data. */
   expendable(wanted: ServerSlot = this.servers[0] as ServerSlot): ServerSlot {
     const lost = this.mayLose(wanted) ? undefined : this.servers.find((one) => one.hasLostData);
     return lost ?? wanted;
@@ -391,7 +392,7 @@ export class VirtualCluster {
     }
   }
 
-  /** A host's search index survives restarts and disk wipes, so the server has to detect a stale one. */
+  /** Returns the host's search index. It is kept across restarts and disk wipes, to test that the server detects an outdated index. */
   private indexOf({ id }: ServerSlot, process: VirtualProcess): SearchIndex {
     const database = this.indexes.get(id) ?? memoryDatabase();
     this.indexes.set(id, database);
@@ -523,7 +524,7 @@ export class VirtualCluster {
     this.memberCount += 1;
     const name = `c${this.memberCount}`;
     const process = this.process(new Host(name));
-    // Some new clients are a further device of a current or former user.
+    // Some new clients sign in as an existing user, on an additional device.
     const known = [...this.members, ...this.gone].map((one) => one.person);
     const random = streamOf(this.plan.seed, 1000 + this.memberCount);
     const nick =
@@ -555,7 +556,7 @@ export class VirtualCluster {
     this.gone.push(member);
   }
 
-  // ---- Tracing and checks ----------- ---------------------------------------------------------------------------------
+  // ---- Tracing and checks -------------------------------------------------------------------------------------------
 
   violate(violation: Violation): void {
     this.violation ??= violation;
@@ -583,7 +584,7 @@ export class VirtualCluster {
     this.runChecks(process);
   }
 
-  /** Runs the checks after each event of a server process. */
+  /** Checks the invariants of checks.ts, if this process is a server. Called after each event that a process has handled. */
   private runChecks(process: VirtualProcess): void {
     const slot = this.servers.find((one) => one.process === process);
     const watched = slot?.watched;

@@ -7,7 +7,7 @@ import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { personKey } from '../../support/people';
 import type { Plan } from './plan';
 
-/** The first admin (first-admin.ts), its private room, and the members whom it makes admins. */
+/** The first admin's nick and test key number (first-admin.ts). `PRIVATE_ROOM` is its room, and it promotes the members in `ADMINS`. */
 export const FIRST_ADMIN = { nick: 'warden', number: 9100 };
 /** The number from which the gateways' test key is derived. */
 export const GATEWAY = 8900;
@@ -39,7 +39,8 @@ export function configOf(plan: Plan): ClusterConfig {
     scrubHours: SCRUB_MS / 3_600_000,
     keys: '',
     access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number), gatewayKey: personKey(GATEWAY) },
-    // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.
+    // Clone the limits for speed. An object built with spreads gets a new hidden class in V8 each time, so every run would deoptimize the
+    // code that reads a limit.
     limits: structuredClone(limits(plan)),
   };
 }
@@ -70,8 +71,8 @@ function limits({
       roomsPerPerson: 12,
       foundedPerPerson: 24,
       rooms: 200,
-      // Some runs use a small work budget per round. An account recovery then uses up the admin's share of the round, so that the admin's
-      // next secret message (first-admin.ts) is applied in a later round.
+      // Some runs allow only little work per round. One account recovery then uses up the first admin's share of a round, which tests that
+      // the admin's following message (first-admin.ts) is deferred to a later round without reaching a device that was locked out.
       roundWork: hasGreedy || seed % 2 === 1 ? 4096 : 65_536,
       fileChunkBytes: 300,
     },
@@ -89,7 +90,7 @@ function limits({
       snapshotBytes,
       snapshotRounds,
       snapshotPartBytes,
-      // This interval also sets how often retention is checked.
+      // Short, because the interval at which a server checks for expired messages is derived from this setting.
       touchMs: 800,
       erasePauseMs: 2500,
       pageEvents: 20,
@@ -105,13 +106,13 @@ function limits({
       readings: 6,
       readingsAtOnce: 2,
       queriesOfClient: 3,
-      // A person's devices share this budget, and may all have to catch up in tiny pages at once.
+      // This query budget is generous, because all devices of a person share it, and they may all fetch missed messages at the same time.
       answerBytesPerSec: 20_000_000,
       answerBytesAtOnce: 200_000,
       answerBytesPerTick: 100_000,
       waitingBytes: 300_000,
     },
-    // Small enough that a sleeping client overflows its queue.
+    // The balancer's queues are small enough to overflow when a client stops reading for a while.
     balancer: { ...balancer, clientQueueBytes: 12_000, allQueuesBytes: 40_000, checkBytes: 2000 },
     client: { ...client, window: 32, windowBytes: 12_000, groupCommands: 16, groupBytes: 6000 },
   };

@@ -1,13 +1,13 @@
 /**
- * A connecting socket on the virtual network. A connection delivers in order, unless a fault (network-conditions.ts) reorders it.
- * Both detecting a lost connection and reconnecting take some time.
+ * The client side of a socket pair on the virtual network: it connects to an address at which a listening ("bound") socket waits. Messages
+ * arrive in order, unless a fault reorders them (network-conditions.ts). Detecting a lost connection and reconnecting both take time.
  */
 import type { Closable, ConnectionState, Frames } from '../../../src/protocol/transport/transport';
 import type { Network } from './network';
 import type { Channel } from './network-conditions';
 import type { VirtualProcess } from './process';
 
-/** How many unread messages may queue for a peer before sends are refused. Small, so that runs reach it. */
+/** How many unread messages a receiver may have before further sends to it are refused. It is small, so that simulations reach it. */
 const HIGH_WATER = 60;
 /** How many messages may queue while there is no connection. */
 const UNSENT = 300;
@@ -16,7 +16,7 @@ const SILENT_MS = 5000;
 const SILENT_SHARE = 0.1;
 const NOTICED_MS = 30;
 
-/** A bound socket, as connecting sockets see it. */
+/** A listening socket, with the callbacks through which it learns of connections, messages and disconnections. */
 export interface Bound {
   readonly process: VirtualProcess;
   onUp(established: EstablishedConnection): void;
@@ -31,7 +31,7 @@ export interface EstablishedConnection {
 }
 
 export interface ConnectionOptions {
-  /** The channel of each direction. */
+  /** The message class (each has its own loss rate) of sent messages. `back` is the class of received ones. */
   readonly out: Channel;
   readonly back: Channel;
   /** Whether messages are queued while there is no connection. */
@@ -40,7 +40,7 @@ export interface ConnectionOptions {
   readonly onConnectionChange: (state: ConnectionState) => void;
 }
 
-/** A received message, and the callback for when it is read. */
+/** A message that has arrived but was not read yet, and the function to call when the receiver reads it. */
 interface Unread {
   readonly frames: Frames;
   readonly onRead: () => void;
@@ -53,12 +53,12 @@ export class Connection implements Closable {
   private readonly unread: Unread[] = [];
   private isReading = false;
   private isClosed = false;
-  /** How many messages on the current connection this socket has not read yet. */
+  /** How many messages were sent to the connecting socket over the current connection, and are neither read nor lost yet. */
   private waiting = 0;
   /** The arrival time of the last message in each direction, which later messages must not precede. */
   private lastOutMs = 0;
   private lastBackMs = 0;
-  /** The processes whose outgoing direction of the current connection is stalled behind a dropped packet. */
+  /** The processes whose messages no longer get through on the current connection, because an oversized packet of theirs was dropped. */
   private readonly stalled = new Set<VirtualProcess>();
 
   constructor(
@@ -100,7 +100,10 @@ export class Connection implements Closable {
     this.lastOutMs = this.network.carry(this.process, process, this.options.out, copy, this.lastOutMs, arrive);
   }
 
-  /** Sends from the bound end. @returns false if the message was refused because this socket does not read */
+  /**
+   * Sends a message in the reverse direction, from the listening socket to the socket that connected to it.
+   * @returns false if there is no connection, or if the receiver already has `HIGH_WATER` unread messages
+   */
   sendBack(frames: Frames): boolean {
     const { established } = this;
     if (!established) return false;
@@ -111,7 +114,7 @@ export class Connection implements Closable {
     }
     this.waiting += 1;
     let waits = true;
-    // Called when the message is read or lost, possibly twice if it was duplicated.
+    // Takes the message off the count of unread ones when it is read or lost. A duplicated message is read twice, but counts once.
     const onRead = () => {
       if (waits && this.established === established) this.waiting -= 1;
       waits = false;
@@ -157,7 +160,11 @@ export class Connection implements Closable {
     network.scheduler.after(network.conditions.between(0, NOTICED_MS), disconnected);
   }
 
-  /** As with TCP, nothing arrives after a message that is too large, until missing heartbeats close the connection. */
+  /**
+   * Simulates a link that drops oversized packets. As with TCP, a dropped message also blocks all later ones from the same sender, until
+   * the connection times out and is reset.
+   * @returns whether this message is blocked
+   */
   private stalls(from: VirtualProcess, to: VirtualProcess, channel: Channel, frames: Frames): boolean {
     const { established, network, stalled } = this;
     if (!stalled.has(from)) {

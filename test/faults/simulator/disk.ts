@@ -46,7 +46,7 @@ export interface Copy {
 
 export class VirtualDisk {
   readonly files = new VirtualFiles();
-  /** The writes that were acknowledged to the server, for the checks. */
+  /** The Paxos state that the disk has confirmed as durable. The invariant checks compare the server's behaviour with it. */
   durable = new Durable();
   private readonly inFlight = new Set<DiskCall<unknown>>();
   /** How long a sync takes while the disk is slow, which is until `untilMs`. */
@@ -65,8 +65,9 @@ export class VirtualDisk {
   /** Files that were damaged or removed, and not yet replaced. */
   private readonly damaged = new Map<string, VirtualFile>();
   /**
-   * What has happened to the journal since it was last read. A power loss may drop the latest number from the `last-write` marker, which is
-   * needed to detect damage at the journal's end. So damage and power loss are never combined.
+   * Whether the journal has suffered damage or a power loss since it was last read. The simulator never combines the two, because a server
+   * could not detect that: it notices damage at the end of the journal by comparing with the `last-write` marker file, and a power loss may
+   * undo the latest update of that file.
    */
   private journalIs: 'whole' | 'damaged' | 'without power' = 'whole';
   private rollbacks = 0;
@@ -103,7 +104,7 @@ export class VirtualDisk {
     this.kill = undefined;
   }
 
-  // ---- While it is closed ------------------------------------------------------------------------------------------
+  // ---- Faults that change the content, mostly while the server is stopped ----------------------------------------------
 
   wipe(): void {
     this.rollBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], rollbacks: 0 });
@@ -127,7 +128,7 @@ export class VirtualDisk {
     this.whenRead = undefined;
   }
 
-  /** Called when the running server must have repaired its journal. */
+  /** Marks the journal as undamaged again. Called once the running server's scrubber has had enough time to repair it. */
   onJournalScrubbed(): void {
     this.journalIs = 'whole';
     this.durable.isDamaged = false;
@@ -172,8 +173,9 @@ export class VirtualDisk {
   }
 
   /**
-   * Damages the file at `path`, or one in that folder, even while a process has it open.
-   * @param within no other bytes are affected. If the kind of damage that `how` chooses does not fit, a bit is flipped
+   * Damages the file at `path`, or a random file in that folder, even while a process has it open.
+   * @param how a number in [0, 1) that chooses between a flipped bit, a zeroed sector, an unreadable page, truncation and deletion
+   * @param within the byte range to which the damage is confined. If the chosen kind of damage would exceed it, a bit is flipped instead
    * @returns a description; undefined if there is no file
    */
   damage(path: string, how: number, within?: Extent): string | undefined {
@@ -210,7 +212,7 @@ export class VirtualDisk {
     return `${hit} has another bit at ${at}`;
   }
 
-  /** Treats a file that was never fetched as a deleted one, which the server must repair. */
+  /** Records a file that the server has never downloaded as damaged, so that the invariant checks expect the server to fetch it. */
   noteMissing(path: string): void {
     if (!this.files.has(path)) this.damaged.set(path, new VirtualFile());
   }
@@ -220,12 +222,12 @@ export class VirtualDisk {
     return this.files.has(path) && !this.isDamaged(path);
   }
 
-  /** The paths on this disk of this file and, for a segment, of its other versions. Partial downloads are left out. */
+  /** The paths at which this disk has the file, or an older or newer version of the same history segment. Ignores partial downloads. */
   versionsOf(path: string): readonly string[] {
     return this.files.paths().filter((one) => one === path || (areVersions(one, path) && !one.endsWith('.part')));
   }
 
-  /** Whether the file was damaged or removed, and not replaced since; or is a segment that arrived damaged. */
+  /** Whether a fault has damaged or removed the file and it is not replaced yet, or it is a segment that was corrupted in transit. */
   readonly isDamaged = (path: string): boolean => {
     if (!this.files.has(path)) return this.damaged.has(path);
     const file = this.files.get(path);
@@ -248,7 +250,7 @@ export class VirtualDisk {
   // ---- Calls --------------------------------------------------------------------------------------------------------
 
   private run<Result>(process: VirtualProcess, call: DiskCall<Result>): Promise<Result> {
-    // The kernel takes such a small write at once, so killing the process cannot lose it.
+    // A write to the `last-write` marker file completes at once. It is so small that a killed process could not leave it unfinished.
     if (call.type === 'write' && call.path === LAST_WRITE_MARKER) return Promise.resolve(call.run());
     const { min, more } = call.type === 'sync' ? this.syncTime : OTHER_MS;
     return new Promise((resolve, reject) => {

@@ -59,7 +59,7 @@ export class Durable {
     return Object.assign(new Durable(), this, { values: new Map(this.values) });
   }
 
-  /** @returns whether the loaded state matches the writes */
+  /** Compares the state that a server has loaded with the writes that it had made. @returns whether they match */
   private onFound(found: StoredState | undefined): boolean {
     const withLast = this.copy();
     withLast.onWritten();
@@ -90,8 +90,8 @@ export class Durable {
       const known = this.values.get(round);
       if (!value) return round < mayLackBelow;
       if (!known || Buffer.compare(value.value, known.value) !== 0) return false;
-      // Damage may have destroyed a write that stored a committed value again under a higher ballot. So for committed rounds of a damaged
-      // journal, only the value must match, not the ballot.
+      // A committed value may have been written twice, the second time with a higher ballot, and damage may have destroyed that second
+      // write. So for the committed rounds of a damaged journal, only the value must match, and not the ballot.
       return round < mayLackBelow || isDeepStrictEqual(value.ballot, known.ballot);
     };
     return (

@@ -4,7 +4,7 @@ import type { Fault } from './plan';
 
 export interface FaultContext {
   readonly cluster: VirtualCluster;
-  /** Schedules the next step of a fault, which is skipped if all faults were repaired by then. */
+  /** Schedules a later step of a fault. The step is skipped if the simulator has ended all faults by then. */
   later(ms: number, act: () => void): void;
   /** The server that a fault hits. */
   victim(fault: Fault): ServerSlot;

@@ -1,4 +1,4 @@
-/** Executes a plan's faults. Each victim follows from the fault's random numbers and the current cluster. */
+/** Injects the faults of a plan. A fault's victim is chosen when it strikes, from the fault's random numbers and the cluster's state. */
 
 import { unreachable } from '../../../src/lib/assert';
 import { type Random, seededRandom } from '../../../src/lib/prng';
@@ -14,7 +14,7 @@ import { TargetedFaults } from './targeted-faults';
 
 /** The probability that a fault picks the leader as its victim. */
 const LEADER_SHARE = 0.4;
-/** How often a targeted fault is retried while its preconditions do not hold. */
+/** How many times a targeted fault (`TARGETED` in plan.ts) is attempted, if the cluster is not in the state that it needs. */
 const MAX_TRIES = 20;
 const TRY_AGAIN_MS = 150;
 
@@ -48,7 +48,7 @@ export class FaultInjector implements FaultContext {
     for (const member of cluster.members) member.wake();
   }
 
-  /** Starts a fault that lasts until `repair`. @returns the ID of the server that the others must do without */
+  /** Starts a fault that lasts until `repair` is called. @returns the ID of the affected server, which need not make progress */
   injectLasting(lasting: Lasting, random: Random): number {
     switch (lasting) {
       case 'deaf':
@@ -64,7 +64,7 @@ export class FaultInjector implements FaultContext {
     }
   }
 
-  /** One of the balancers is dead or cut off, until all is repaired. */
+  /** Kills a random balancer or cuts it off from the network, until `repair` is called. */
   loseBalancer(random: Random): void {
     const { cluster } = this;
     const slot = pick(cluster.balancers, random.next());

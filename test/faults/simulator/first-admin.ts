@@ -24,7 +24,7 @@ import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const VISITOR = 'visitor';
-/** A room with more joins and leaves than fit into a history page that is limited to one message. */
+/** A room that the admin repeatedly leaves and rejoins, to test history pages that have to omit some of these events. */
 const CHURN_ROOM = 'porch';
 const ADD_VISITOR: Command = { type: 'add-to-room', room: PRIVATE_ROOM, nick: VISITOR };
 const ACT_MS = 250;
@@ -37,7 +37,7 @@ interface Device {
   readonly client: Client;
   readonly process: VirtualProcess;
   hasEnded: boolean;
-  /** Whether the device has received a secret with its own count. */
+  /** Whether the device has received a secret message that was posted while the device had access. */
   hasSecret: boolean;
 }
 
@@ -82,7 +82,10 @@ export class FirstAdmin {
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
-  /** Admits the visitor once more. @returns a condition that holds once the new device has a secret and all earlier ones are locked out */
+  /**
+   * Lets the visitor sign in on one last device.
+   * @returns a condition that holds once that device has received a secret message, and all earlier devices are locked out
+   */
   finish(): () => boolean {
     this.isFinishing = true;
     this.process.guard(() => {
@@ -115,7 +118,7 @@ export class FirstAdmin {
     // The visitor is a guest about half of the time.
     if (dice > 0.9 && dice < 1) this.post({ type: 'make-guest', who: VISITOR, until: 0 }, ADD_VISITOR);
     else if (dice > 0.8 && dice < 1) this.post({ type: 'role', who: VISITOR, role: 'member' }, ADD_VISITOR);
-    // These posts usually land in the same round as the preceding commands.
+    // Post the secret messages right after any removal or recovery above, so that both are usually committed in the same round.
     const text = () => `secret ${this.count} ${this.sent}`;
     this.post({ type: 'say', room: PRIVATE_ROOM, text: text(), kind: 'message' });
     this.post({ type: 'say', room: `@${VISITOR}`, text: text(), kind: 'message' });
@@ -150,8 +153,9 @@ export class FirstAdmin {
 
   /**
    * Signs in a new device of the visitor.
-   * @param credential a code, or the number of a passkey
-   * @param isFirst whether the device uses a link from the first admin
+   * @param credential a sign-in code, or the number of a test passkey
+   * @param count how often the admin had revoked the visitor's access when this credential was issued
+   * @param isFirst whether the credential came from the admin, and not from another device of the visitor
    */
   private addDevice(credential: string | number, count: number, isFirst = true): void {
     const number = this.devices.length + 1;

@@ -21,9 +21,9 @@ const RECONNECT_MS = { min: 20, max: 300 };
  * healthy for this long before the gateway switches back for the first time (ADR 77).
  */
 const PROBATION_MS = 3000;
-/** The time within which a gateway must return home once the probation has ended. */
+/** How long a gateway may take to switch back to its own host's server, counted from the end of the waiting time `PROBATION_MS`. */
 const RETURN_MS = 30_000;
-/** How long the faults of `checkReturns` last: long enough for a gateway to leave. */
+/** How long `checkReturns` disables a gateway's own server or balancer. This is long enough for the gateway to fail over. */
 const HOME_FAULT_MS = { min: 3000, max: 5000 };
 
 type Until = (condition: () => boolean, atMs: number) => Promise<void>;
@@ -34,7 +34,7 @@ export class VirtualGateway {
   /** For each client, the function that breaks its connection. */
   readonly links = new Set<() => void>();
 
-  /** The times at which the gateway returned home. */
+  /** The times at which the gateway switched back to the server and balancer on its own host. */
   readonly returnsMs: number[] = [];
 
   constructor(
@@ -69,7 +69,10 @@ export class VirtualGateway {
     return this.multiplexer.upstream.server;
   }
 
-  /** How long home must be healthy before the next return. This doubles with each return, because no run is long enough to reset it. */
+  /**
+   * How long the gateway's own server and balancer must be healthy before it may switch back to them. The gateway doubles this time with
+   * each switch, and resets it only after a period that is longer than any simulation.
+   */
   get probationMs(): number {
     return PROBATION_MS * 2 ** this.returnsMs.length;
   }
@@ -84,15 +87,15 @@ export class VirtualGateway {
   }
 }
 
-/** The server and the balancer that count as being on this gateway's host. The links between them can fail like any others. */
+/** Assigns a gateway the server and the balancer that it treats as local. The simulated links to them can still fail like any others. */
 export function homeOf({ config: { balancers, founders } }: VirtualCluster, id: number): Home {
   const { clients } = balancers[(id - 1) % balancers.length] as BalancerConfig;
   return { endpoint: clients, servers: [1 + ((id - 1) % founders.length)] };
 }
 
 /**
- * Checks that every gateway returns to its own host's server and balancer. Then one gateway's home fails twice, and that gateway must not
- * return before its home has been healthy for the whole probation.
+ * Checks that every gateway switches back to the server and balancer on its own host. Then makes those fail twice for one gateway, and
+ * checks that it does not switch back before they have been healthy for the required time (`probationMs`).
  */
 export async function checkReturns(cluster: VirtualCluster, random: Random, until: Until): Promise<void> {
   const serverOf = ({ home }: VirtualGateway) => cluster.servers.find(({ id }) => home?.servers.includes(id));
@@ -163,7 +166,7 @@ export class GatewayLink implements SharedConnection {
     );
     const breakLink = () => {
       gateway.links.delete(breakLink);
-      // A gateway may take long to notice that a client is gone.
+      // Half of the time, do not tell the gateway of the disconnection, as a real one may take long to notice that a client is gone.
       if (random.next() < 0.5) this.atGateway(() => channel.close());
       this.current = undefined;
       client.timers.soon(() => onConnectionChange('down'));
@@ -193,8 +196,8 @@ export function disturbGateway(cluster: VirtualCluster, random: Random): string 
   }
   if (dice < 0.6) {
     for (const { host } of cluster.balancers) cluster.conditions.cut(host.name, name, cluster.nowMs + forMs);
-    // Send direct messages while the gateway is cut off. It later gets them in one replay, and must show each to both sender and recipient
-    // under the right conversation name.
+    // Send direct messages while the gateway is cut off. It later receives all missed events in one batch, and must show each message to
+    // both the sender and the recipient, in a conversation that is named after the other person.
     for (const member of cluster.members) member.process.guard(() => member.direct())();
     return `${name} hears no balancer`;
   }

@@ -1,6 +1,6 @@
 /**
- * Checks fairness under faults. A greedy member sends bursts of commands, some of them aimed at a calm member, who must still be served.
- * Both stay out of the rooms of the other clients, whose transcripts are checked.
+ * Checks fairness under faults. An abusive ("greedy") member sends bursts of commands, some of them aimed at an ordinary ("calm") member,
+ * who must still be served. Both stay out of the other clients' rooms, so that they do not disturb the checks of what those clients see.
  */
 
 import { person, personKey } from '../../support/people';
@@ -14,7 +14,7 @@ const GREEDY = 9001;
 const CALM = 9002;
 export const GREEDY_KEY = personKey(GREEDY);
 const BURST_MS = 150;
-/** The share of runs in which the greedy member first uses up its room quota. In the other runs, its bursts can still create rooms. */
+/** The share of runs in which the abusive member starts by using up its quota of rooms. In the others, it creates rooms at random. */
 const ROOMS_FIRST = 0.25;
 
 export class Greedy {
@@ -40,7 +40,7 @@ export class Greedy {
     };
     const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
     if (streamOf(seed, 34).next() < ROOMS_FIRST) this.greedyProcess.guard(() => greedy.exceedRoomShare())();
-    // The greedy member waits until the calm one has joined, as it could otherwise take that nick.
+    // The abusive member starts only after the ordinary member has joined, because it could otherwise take that member's nick.
     this.greedyProcess.timers.every(BURST_MS, () => this.calm.waitsMs.length > 0 && greedy.act());
     this.calm = new CalmMember(this.seatOf(this.calmProcess, CALM), (what) => {
       throw new Violation('shares', what);

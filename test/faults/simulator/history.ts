@@ -51,7 +51,7 @@ export interface Transcript {
   readonly pages: readonly Page[];
   /** How many messages each room had when the client joined it, or −1 if that is unknown. */
   readonly joined: ReadonlyMap<string, number>;
-  /** Whether the client ran until the end. */
+  /** Whether the client was still running at the end of the simulation, and not killed by a fault. */
   readonly isHere: boolean;
   /** The rooms that the client never left, and of which it must have seen the last message. */
   readonly complete: readonly string[];
@@ -94,7 +94,8 @@ function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): voi
   for (const { position, room, index, earlier } of shown) {
     if (!earlier && position <= last) wrong.push(`${client} went back from position ${last} to ${position}`);
     if (!earlier) last = position;
-    // Messages from before the join may start at any index.
+    // The first message that a client sees in a room must directly follow its join. Any index is allowed if that message is older than the
+    // join, if it is a direct message, or if the time of the join is unknown.
     const first = earlier || isDirect(room) || joined.get(room) === -1 ? index - 1 : joined.get(room);
     const before = indexes.get(room) ?? first;
     if (before === undefined) wrong.push(`${client} saw index ${index} of ${room}, where it had not come`);
@@ -103,7 +104,7 @@ function checkOrder({ client, shown, joined }: Transcript, wrong: string[]): voi
   }
 }
 
-/** Checks that a page's indexes are consecutive, and start at 1 if it claims to have no earlier messages. */
+/** Checks that the messages in a history page have consecutive indexes, which start at 1 if the page claims that none are older. */
 function checkPage(client: string, { room, messages, more }: Page, wrong: string[]): void {
   for (const [at, { index }] of messages.entries()) {
     const before = at > 0 ? messages[at - 1]?.index : more ? undefined : 0;
@@ -134,7 +135,7 @@ function checkMessage(
   }
 }
 
-/** The room in which a person must see a post; undefined for a direct message between two others. */
+/** The name under which a person must see a post's room or conversation; undefined for a direct message between two other people. */
 export function roomFor(person: string, post: Posted): string | undefined {
   if (!isDirect(post.room) || post.person === person) return post.room;
   return post.room === `@${person}` ? `@${post.person}` : undefined;
@@ -223,7 +224,7 @@ function checkTime(posts: readonly Posted[], wrong: string[]): void {
   }
 }
 
-/** Checks that a client which ran until the end has all messages of the room from the first one that it saw. */
+/** Checks that each client that was never killed has seen the last message of every room that it stayed in. */
 function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<number, Shown>, wrong: string[]): void {
   const ends = new Map<string, number>();
   for (const { room, index } of order.values()) ends.set(room, Math.max(ends.get(room) ?? 0, index));
@@ -236,7 +237,7 @@ function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<nu
   }
 }
 
-/** The counts in the first admin's secret messages that an event contains (see first-admin.ts). */
+/** Extracts the number from each message of the form "secret N" in an event. first-admin.ts posts these to detect leaks. */
 export function secretsIn(event: ClientEvent): readonly number[] {
   const messages =
     event.type === 'history' || event.type === 'found' ? event.messages : event.type === 'message' ? [event] : [];

@@ -7,9 +7,9 @@ import { type FaultContext, pick } from './fault-context';
 import type { Fault } from './plan';
 import type { Host, VirtualProcess } from './process';
 
-/** A slow sync takes a base time of up to `min`, plus up to `more`. */
+/** While a disk is slow, a sync takes a fixed time (`min` scaled by the fault's severity) plus a random time of up to `more`. */
 const SLOW_SYNC_MS = { min: 200, more: 200 };
-/** The range of a faulty clock's speed, and its largest offset in either direction. */
+/** A faulty clock runs at `min` to `min + more` times the true speed, or is off by up to `CLOCK_SHIFT_MS` in either direction. */
 const CLOCK_RATE = { min: 0.8, more: 0.4 };
 const CLOCK_SHIFT_MS = 3_600_000;
 const DAY_MS = 86_400_000;
@@ -17,13 +17,13 @@ const DAY_MS = 86_400_000;
 const PERMANENTLY_SLOW_MS = { min: 200, more: 1000 };
 /** How long a server is down while its disk is copied or rolled back. */
 const STOPPED_MS = 50;
-/** How often a postponed rollback is retried. */
+/** The interval at which a disk rollback is retried while it would be unsafe. */
 const RETRY_MS = 50;
-/** A crash during I/O kills the process at one of this many next disk calls. */
+/** The fault `crash-in-sync` kills a server during one of its next disk calls, chosen at random among this many. */
 const MAX_CALLS = 8;
 /** The share of crashes in which the host also loses power. In the others, only the process is killed. */
 const POWER_SHARE = 0.4;
-/** If a crash during a sync has a `fault.severity` above this, the host also loses power when the server next starts. */
+/** A `crash-in-sync` fault with a `severity` above this crashes the server twice: the second time by a power loss during its restart. */
 const TWICE_FROM = 0.6;
 /** Thresholds for a random number that decides what is rolled back: the whole data folder, the journal, or a single journal file. */
 const ALL_SHARE = 0.6;
@@ -33,7 +33,10 @@ const PAUSED_SERVERS = 0.7;
 const PAUSED_BALANCER = 0.15;
 
 export class HostFaults {
-  /** The only host whose clock may be off by days. It never changes, because servers remember a clock's readings for a minute. */
+  /**
+   * The one host whose clock may be off by days. It stays the same throughout a run: servers remember their peers' clock readings for a
+   * minute, so two hosts that are wrong in turn would look like two that are wrong at once.
+   */
   private farOff: Host | undefined;
 
   constructor(private readonly context: FaultContext) {}
@@ -62,7 +65,10 @@ export class HostFaults {
     return `${slot.host.name} ${when} call ${calls} to its disk`;
   }
 
-  /** Kills a server just before it syncs a journal write. The next process reads the unsynced write, and then the host loses power. */
+  /**
+   * Kills a server between a journal write and its sync. The restarted server reads that write from the page cache, and then a power loss
+   * discards all unsynced data. This tests that a server syncs what it has read before it relies on it.
+   */
   private crashTwice(slot: ServerSlot, process: VirtualProcess, fault: Fault): string {
     const { cluster, context } = this;
     slot.disk.kill = {
@@ -111,7 +117,8 @@ export class HostFaults {
     const slot = this.context.victim(fault);
     if (!this.hasDisks || !slot.disk.mayDamageJournal || !this.cluster.mayLose(slot)) return undefined;
     this.cluster.killServer(slot);
-    // An earlier fault may have made this kill a power loss, after which damage can look like a torn write (ADR 5).
+    // An earlier fault may have turned this kill into a power loss. Then do no damage, as the server could mistake it for a torn write (ADR
+    // 5).
     const done = slot.disk.mayDamageJournal ? slot.disk.damage('journal', fault.how) : undefined;
     if (done) slot.hasLostData = true;
     this.restartAfter(slot, fault.forMs);
@@ -186,9 +193,9 @@ export class HostFaults {
   }
 
   /**
-   * Sets one host's clock off by days. A leader decides which of two clocks is wrong by the time of the last committed round, and must be
-   * able to do so after a restart. So this fault strikes only if each server has stored a committed round, or has lost its data and will
-   * fetch the log first.
+   * Sets one host's clock off by days. When two clocks disagree, a leader finds the wrong one by comparing both with the time of the last
+   * committed round. That time must survive restarts, so the fault strikes only if every server has a committed round on its disk, or has
+   * lost its data and will fetch the log before it can lead.
    */
   skewClockByDays(fault: Fault): string | undefined {
     const { host } = this.context.victim(fault);
@@ -202,7 +209,7 @@ export class HostFaults {
     return `${host.name} is ${(host.wallShiftMs / DAY_MS).toFixed(0)} days off`;
   }
 
-  /** Kills the leader and makes another disk permanently slow. With three servers, the majority needs that disk. */
+  /** Kills the leader and makes another server's disk permanently slow. With three servers, every commit then waits for that disk. */
   slowDiskPermanently(random: Random): number {
     const { cluster } = this;
     const dead = cluster.expendable(cluster.leader);

@@ -60,7 +60,7 @@ class Hosts extends PushRun {
     return this.cluster.nowMs - sinceMs;
   }
 
-  /** @returns the sizes of the leader's broadcasts to one follower in this time */
+  /** Runs the cluster for `ms`. @returns the size in bytes of each broadcast that the leader sent to one follower meanwhile */
   async broadcastsIn(ms: number): Promise<readonly number[]> {
     const { network, leader } = this.cluster;
     const sent = jest.spyOn(network.tap, 'sent');
@@ -118,7 +118,7 @@ test.each([
   ['follower', 'sent'],
   ['leader', 'received'],
 ])(
-  'a %s that was idle stops serving soon after the next post if the network drops the large packets that are %s by it',
+  'after an idle period, a %s stops serving clients soon after the next post if the network drops all large packets %s by that server',
   async (role, direction) => {
     const hosts = await Hosts.start();
     const { cluster, ownGateways, users } = hosts;
@@ -135,8 +135,8 @@ test.each([
     void users[host - 1]?.post({ type: 'say', room: 'dev', text: 'x'.repeat(2000), kind: 'message' });
     await hosts.until(() => !isReady(), 3000);
     expect(isReady()).toBe(false);
-    // After a reconnect, the connection works until the next state digest is sent, which is a large packet. The server notices that new
-    // stall after an election timeout, so it never serves for long.
+    // The server may serve again briefly: a new connection works until the next large packet (a state digest) is dropped and blocks it. The
+    // server notices that within an election timeout, so check that it never serves for two seconds in a row.
     const samples: boolean[] = [];
     while (samples.length < 40) samples.push(await hosts.pass(250).then(isServing));
     expect(samples.map(Number).join('')).not.toContain('1'.repeat(8));

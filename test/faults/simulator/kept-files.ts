@@ -21,7 +21,7 @@ import { Violation } from './trace';
 const PAGE_MESSAGES = 50;
 const KEPT_FILE = /^(history|snapshots|parts)\/\d{15}-[0-9a-f]{32}$/;
 
-/** A message as a room keeps it. */
+/** A message in a room's history, with the fields that the simulator compares. */
 export interface KeptMessage {
   readonly position: number;
   readonly index: number;
@@ -29,13 +29,13 @@ export interface KeptMessage {
 }
 
 export class KeptFiles {
-  /** The name of the snapshot at each round. The name contains a hash, which also covers the names of all segments. */
+  /** The file name of the snapshot taken at each round. It contains a hash of the content, so equal names mean equal snapshots. */
   private readonly snapshots = new Map<number, string>();
   private readonly latest = new WeakMap<object, Checkpoints['latest']>();
 
   constructor(private readonly paths: RarePaths) {}
 
-  /** Runs after each event of a server. @returns whether there was something new to check */
+  /** Checks a server's latest snapshot, if it has changed since the last call. @returns whether it had changed */
   after({ id, core, disk }: Watched, reference: ChatMachine): boolean {
     const { latest } = (core as unknown as CoreInternals).checkpoints;
     const before = this.latest.get(core);
@@ -51,8 +51,8 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    // A server that has lost all its snapshots may start from one whose download was interrupted. It then fetches the missing segments as a
-    // repair, so they count as damaged files.
+    // A server whose snapshots were all damaged may restart from one that it had only partly downloaded. It then fetches the missing
+    // segments as it would repair damaged ones, so record them as damaged instead of reporting them as missing.
     if (disk?.hasLostSnapshots && !before) for (const { name } of segments) disk.noteMissing(name);
     if (disk && segments.every(({ name }) => disk.hasWhole(name))) disk.hasLostSnapshots = false;
     const missing = [file, ...parts, ...segments].find(
@@ -104,12 +104,15 @@ export function segmentsOf(core: object): readonly string[] {
   return (core as CoreInternals).context.history.segments.map(({ name }) => name);
 }
 
-/** The parts that a snapshot file lists. */
+/** The paths of the part files into which a snapshot is split, as listed in its main file. */
 export function partsIn(disk: VirtualDisk, snapshot: string): readonly string[] {
   return textOf(disk, snapshot).match(/parts\/\d{15}-[0-9a-f]{32}/g) ?? [];
 }
 
-/** The segments that only a snapshot ahead of the log lists. A server removes them if it abandons that catch-up. */
+/**
+ * The history segments that belong only to a snapshot which the server is still downloading to catch up. Other servers cannot rely on these
+ * copies, because the server deletes them if it abandons the download.
+ */
 export function provisionalSegments(disk: VirtualDisk): readonly string[] {
   const committed = disk.durable.state?.committed ?? 0;
   const segmentsIn = (snapshot: string) => textOf(disk, snapshot).match(/history\/\d{15}-[0-9a-f]{32}/g) ?? [];
@@ -130,7 +133,7 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
   }
 }
 
-/** Reads all messages of a room after the position `floor`, up to which retention has deleted them. The latest comes first. */
+/** Reads a room's messages, newest first, back to the log position `floor`. Retention has deleted the messages up to that position. */
 export function* readRoom(context: ServerContext, room: string, floor: number): Work<readonly KeptMessage[]> {
   const messages: KeptMessage[] = [];
   for (let before = Number.POSITIVE_INFINITY; ; ) {

@@ -22,9 +22,9 @@ interface Flags {
   readonly json?: boolean;
 }
 
-/** All faults and conditions that a run can have. */
+/** The names that `--faults` accepts: all kinds of faults, and all conditions that apply to a whole run (plan.ts). */
 const FAULT_NAMES = [...FAULT_KINDS, ...CONDITIONS];
-/** How many final lines of the shrunk run's trace are printed. */
+/** How many lines are printed from the end of a failing run's trace, after that run has been minimized. */
 const TRACE_LINES = 120;
 
 const flags = new Command('simulate')
@@ -82,7 +82,7 @@ async function runMany(plan: PlanOptions): Promise<number> {
     },
   });
   progress('');
-  // Only a full run must reach every rare path. A run with few seeds or with selected faults cannot be expected to.
+  // Require that every rare code path (rare-paths.ts) was taken only if many seeds ran, with no restriction of faults or cluster size.
   const isFull = flags.seeds >= FULL_SEEDS && !flags.faults && !flags.servers && !flags.mutant;
   const untaken = isFull && !failed ? summary.untaken : [];
   if (flags.json) {

@@ -31,7 +31,7 @@ const EXPECTED_ERRORS = [
   'bad-room',
   'no-such-room',
 ];
-/** Stands for a room's message count at the join when that is unknown, because the person had joined on another device. */
+/** Recorded instead of a room's message count at the time of joining, if the person joined on another device and the count is unknown. */
 const UNKNOWN_INDEX = -1;
 /** The ID prefix of queries that read a whole conversation. */
 const WHOLE = 'whole';
@@ -45,19 +45,19 @@ export interface AdminActions {
   refused: number;
 }
 
-/** The suffix of a person's second nick. */
+/** Each simulated person switches between two nicks. The second is the first with this suffix. */
 const SECOND = 'x';
 /** How many messages of a conversation are read at once. */
 const PAGE_MESSAGES = 200;
 
-/** Maps a nick, or a conversation's name, to the person's first nick. */
+/** Maps either of a person's two nicks to the first one. It also works on conversation names, which have the form `@nick`. */
 export function firstNick(nick: string): string {
   return nick.endsWith(SECOND) ? nick.slice(0, -SECOND.length) : nick;
 }
 
 export interface MemberOptions {
   readonly name: string;
-  /** The first nick of the person whose device it is. */
+  /** The user to whom this client belongs, identified by their original nick. */
   readonly person: string;
   readonly process: VirtualProcess;
   readonly signer: Signer;
@@ -72,7 +72,7 @@ export interface MemberOptions {
   readonly history: number;
   /** Whether the first admin has claimed its nick. */
   readonly hasFirstAdminJoined: () => boolean;
-  /** The fraction of its actions that are posts to the room with short retention. */
+  /** The fraction of the member's actions that are posts to the room whose messages expire quickly (`SHORT_LIVED`). */
   readonly shortLived: number;
   /** Records the member's commands and events in the trace. */
   readonly note: (what: string) => void;
@@ -134,7 +134,7 @@ export class Member {
     return this.client.state.unconfirmed === 0 && this.client.state.unanswered === 0;
   }
 
-  /** The log was rolled back to this position, so later posts no longer exist. */
+  /** Tells this simulated member that all servers were rolled back to this log position, so that later posts no longer exist. */
   onRolledBack(position: number): void {
     this.keptThrough = position;
   }
@@ -142,7 +142,7 @@ export class Member {
   /** The log was replaced by a restored backup. */
   onRestored(): void {
     this.keptThrough = -1;
-    // A client that never had a session is not told that the log changed.
+    // A client that has never had a session gets no notice that the log was replaced, so do not wait for one.
     this.isToldOfOtherLog = !this.isWelcome;
   }
 
@@ -151,11 +151,11 @@ export class Member {
     return this.confirmed.has(text);
   }
 
-  /** Whether this client was told of the rollback, if it had seen messages that were lost. */
+  /** Whether the client has been told that the log was rolled back or replaced, or needs no such notice as it saw no lost message. */
   knowsOfOtherLog(log: {
     hasMessage(message: { readonly position: number; readonly text: string }): boolean;
   }): boolean {
-    // The disk copies may have held votes for later rounds, which were then chosen again.
+    // A message after the rollback position may survive too: the restored disks may hold votes for it, so that it is chosen again.
     const isKept = (message: (typeof this.shown)[number]) =>
       message.position <= (this.keptThrough ?? message.position) ||
       (this.keptThrough !== -1 && log.hasMessage(message));
@@ -376,7 +376,7 @@ export class Member {
     else if (event.type === 'welcome') this.session = event.session;
     else if (event.type === 'ack') this.confirmed.add(event.id);
     else if (event.type === 'error' && isOtherLog(event.code)) this.isToldOfOtherLog = true;
-    // A muted member gets an error instead of seeing the post.
+    // A muted member's post is refused and will never be shown. Count it as seen, so that the simulator does not wait for it.
     else if (event.type === 'error' && EXPECTED_ERRORS.includes(event.code)) this.texts.add(event.id ?? '');
     else if (event.type === 'ended') throw new Violation('goes on', `${this.name} ended with ${event.status}`);
   }
@@ -388,7 +388,8 @@ export class Member {
   /** Reads a conversation backwards from the index `before` (0 for its end), including messages from before this client connected. */
   private readAll(room: string, before: number): void {
     const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
-    // This runs at every reconnection, but the client also keeps its unanswered queries. Dozens of repeats would fill its queue.
+    // Each reconnection repeats this query, although the client itself also resends the queries that are unanswered. Skip the repeat if
+    // many are pending, or the client's query queue would overflow.
     if (this.reading.has(origin.id) && this.client.state.unanswered >= MAX_QUERIES / 2) return;
     this.reading.add(origin.id);
     this.client.sendQuery({ type: 'history', room, before, limit: PAGE_MESSAGES }, origin);
@@ -410,11 +411,11 @@ export class Member {
   }
 
   private onError(code: string, message: string, id = ''): void {
-    // Profiles are refused until the cluster has switched to this version.
+    // Ignore the refusal of a profile change while the cluster still runs a protocol version that has no profiles.
     if (id === 'profile' && message === NOT_UPGRADED) return;
     if (!EXPECTED_ERRORS.includes(code)) throw new Violation('no errors', `${this.name} was told ${code}: ${message}`);
     if (id.startsWith(ADMIN_ACTION)) this.adminActions.refused += 1;
-    // The query failed because the other person has switched to their other nick, so repeat it with that nick.
+    // If reading a conversation failed, the partner has switched between their two nicks. Repeat the query with the other nick.
     const [kind, room = '', before] = id.split(' ');
     if (kind === WHOLE) this.readAll(room === firstNick(room) ? room + SECOND : firstNick(room), Number(before));
     const post = this.byId.get(id);

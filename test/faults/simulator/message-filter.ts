@@ -11,7 +11,7 @@ export interface Rule {
   readonly to?: string | undefined;
   /** Whether the rule applies to a message. It may modify `payload`, the encoded message, in order to corrupt it. */
   readonly matches: (message: PeerMessage, from: string, to: string, payload: Buffer) => boolean;
-  /** Messages that are `late` all arrive when the rule ends. */
+  /** What happens to a matching message: it is dropped (`lost`), or held back until the rule ends (`late`). */
   readonly fate: 'lost' | 'late';
 }
 

@@ -24,7 +24,7 @@ const ROOM = 'alerts';
 const WEBHOOKS = { monitor: 9400, job: 9401 };
 /** The keys of the alerts that flap, by the title of their card. */
 const FLAPPING = { cpu: ['cpu'], queue: ['queue'], disks: ['disk 1', 'disk 2', 'disk 3'] };
-/** How many cards an author may post in a burst, and how many alerts a simulated alert storm reports. */
+/** `BURST` is the most alert cards that one sender may post in quick succession. A simulated storm exceeds it with `STORM` alerts. */
 const BURST = 50;
 const STORM = 60;
 const SUMMARY = 'Further alerts';
@@ -33,17 +33,17 @@ const HEARTBEAT = 'No heartbeat from job';
 /** The approximate number of random actions during the faults. */
 const ACTS = 40;
 /**
- * The heartbeat intervals. An outage shorter than 45 s does not extend a heartbeat's deadline, so the interval during the faults must be
- * longer than that.
+ * The intervals at which the servers expect the job's heartbeats. Servers extend a heartbeat's deadline only for outages of 45 s or more.
+ * So during the faults the interval must be longer than that, or a short outage would raise a legitimate alert.
  */
 const SECONDS = { duringFaults: 60, afterwards: 15 };
 const BEAT_MS = 3000;
 const OUTAGE_MS = 60_000;
 const ON_TIME_MS = 5000;
-/** The deadline after faults. It includes the half minute for which a summary card may lag. */
+/** How long the cluster may take to settle after faults. It allows for the card that sums up an alert storm, which lags up to 30 s. */
 const RECOVERED_MS = 60_000;
 
-/** A card as the log's events show it. */
+/** The state of an alert card (the chat message that shows an alert), as derived from the events in the log. */
 interface Shown {
   readonly index: number;
   status: AlertStatus;
@@ -82,7 +82,7 @@ export class Monitors {
   /** The cards in the log, by title. */
   private readonly cards = new Map<string, Shown>();
   private isBeating = false;
-  /** The time from which a missed-heartbeat alert is justified. */
+  /** The time at which the job's heartbeat becomes overdue. A "No heartbeat" alert before this time is a violation. */
   private overdueMs = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -143,8 +143,8 @@ export class Monitors {
     await this.settle('a new interval', ON_TIME_MS);
 
     const rounds = await this.stopService();
-    // A heartbeat was lost in the outage, and the job does not retry it. Let the servers check for overdue heartbeats before the next one
-    // is sent, so that a false alert would show.
+    // The job's heartbeat during the outage was lost, and the job does not retry it. That must not raise an alert. Give the servers time to
+    // look for overdue heartbeats before the next one is sent, because it would hide such a false alert.
     await this.settle('an outage', RECOVERED_MS, () => cluster.checks.chosen.length > rounds);
     await this.wait(ON_TIME_MS);
     this.beat();
@@ -166,8 +166,9 @@ export class Monitors {
   }
 
   /**
-   * Causes an outage: all servers freeze, or all or most of them die. The log's monotonic clock stands still only if all die.
-   * @returns how many rounds were chosen before the outage ended. Frozen servers may have chosen more when this returns
+   * Causes an outage in which all servers freeze, or a majority or all of them are killed. The variants differ in that the log's monotonic
+   * clock keeps running unless all servers are killed.
+   * @returns how many rounds were chosen before the outage ended. Servers that were frozen may have chosen more by the time this returns
    */
   private async stopService(): Promise<number> {
     const { cluster, random } = this;
@@ -177,7 +178,7 @@ export class Monitors {
     if (dead === 0) for (const { process } of servers) process?.pause(OUTAGE_MS);
     let rounds = 0;
     for (const endMs = cluster.nowMs + OUTAGE_MS; cluster.nowMs < endMs && !cluster.violation; await this.wait(1000)) {
-      // A restart that an earlier fault has scheduled must not end the outage.
+      // Kill the servers again every second, because an earlier fault may have scheduled a restart that would end the outage too soon.
       for (const slot of servers.slice(0, dead)) cluster.killServer(slot);
       rounds = cluster.checks.chosen.length;
     }
@@ -230,7 +231,7 @@ export class Monitors {
       fail('a storm floods the room');
   }
 
-  /** Compares what the monitors reported with the table of alerts, and that table with the last edit of each card. */
+  /** Lists the mismatches between the monitors' reports, the alerts table in the replicated state, and the alert cards in the room. */
   private differences(): readonly string[] {
     const firing = this.cluster.checks.chat
       .table(Alerts)

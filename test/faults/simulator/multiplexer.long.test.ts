@@ -41,7 +41,7 @@ class Scene extends PushRun {
     };
   }
 
-  /** Opens a raw channel of the multiplexer, without a session and without a real client's checks. */
+  /** Opens a multiplexer channel on which a test can send arbitrary bytes, without a session or a real client's validation. */
   channel() {
     const { cluster } = this.cluster.config;
     const heard: ServerMessage[] = [];
@@ -61,7 +61,7 @@ class Scene extends PushRun {
     return this.gateway.multiplexer.upstream;
   }
 
-  /** A client inside a gateway, as for IRC. */
+  /** Creates a client that runs inside the gateway's process and uses its multiplexer, as the clients of IRC users do. */
   hosted(nick: string, options: Partial<ConnectOptions> = {}, { process, multiplexer } = this.gateway) {
     const events: ClientEvent[] = [];
     let client!: Client;
@@ -88,7 +88,7 @@ class Scene extends PushRun {
     return this.until(() => false, ms);
   }
 
-  /** The types of the entries that the log gets during `act` and the time after it. */
+  /** Runs `act`, and then the cluster for `ms`. @returns the types of the entries that were added to the log meanwhile */
   async entriesOf(act: () => unknown, ms: number): Promise<readonly Entry['type'][]> {
     const { chosen } = this.cluster.checks;
     const from = chosen.length;
@@ -432,7 +432,7 @@ describe('requests and responses that are too large', () => {
     expect(codes).not.toContain('too-large');
   });
 
-  test('a session that was throttled for sending oversized commands returns to normal once the commands have been refused', async () => {
+  test('a client that was throttled for sending very long messages is reported as online again once those have been refused', async () => {
     const { scene, bob } = await annAndBob();
     const refused = Array.from({ length: 4 }, () => bob.session.post(say('nowhere', '@ann '.repeat(12_000))));
     await scene.settled(Promise.all(refused));
@@ -443,7 +443,7 @@ describe('requests and responses that are too large', () => {
   test.each([
     ['too long', 'a'.repeat(66_000)],
     ['not valid Unicode', '\ud800'],
-  ])('a command with a list item that is %s is refused, and does not block later ones', async (_, room) => {
+  ])('a command whose list of rooms has a name that is %s is refused, and does not block later commands', async (_, room) => {
     const { scene, bob } = await annAndBob();
     expect(await scene.settled(bob.session.post(joinLink(room)))).toMatchObject({ code: 'bad-text' });
     await scene.does(bob.session, say('dev', 'next'));
@@ -514,7 +514,7 @@ describe('a gateway that stops', () => {
     ['with a single log entry', defaultLimits().chat.roundWork, ['group']],
     ['over several rounds if they are too many for one', 2048, ['group', 'sweep', 'sweep']],
   ])(
-    'ends the sessions of its anonymous users %s, and leaves users with an account online',
+    'ends the sessions of its anonymous users, and leaves users with an account online (it does so %s)',
     async (_, roundWork, entries) => {
       const limits = defaultLimits();
       const { scene, ann } = await annAndBob({ ...limits, chat: { ...limits.chat, roundWork } });

@@ -110,7 +110,7 @@ export const mutants: readonly Mutant[] = [
   mutant(
     'believes-replies-to-an-earlier-process',
     { path: 'src/paxos/replica.ts', from: 'isReplyToOther(message, outbox.processId)', to: 'false' },
-    // Between servers, the random first request number protects against old replies as the process ID does, so disable it too.
+    // Servers also reject replies to an earlier process by starting their request numbers at random. Disable that too, or it hides the bug.
     { path: 'src/server/process.ts', from: 'randomInt(options.random, 0, MAX_REQUEST_ID)', to: '0' },
   ),
   mutant('gaps-not-filled', {
@@ -130,7 +130,7 @@ export const mutants: readonly Mutant[] = [
       from: 'for (let round = memory.committed; round < this.next; round += 1) {\n      const flight',
       to: 'for (let round = this.next; round < this.next; round += 1) {\n      const flight',
     },
-    // Otherwise a leader that cannot commit would step down, and its successor would hide the bug by proposing the rounds again.
+    // Also keep a leader that cannot commit from stepping down, because its successor would propose the rounds again and hide the bug.
     { path: 'src/paxos/election.ts', from: 'if (this.stall.isTooLong)', to: 'if (false)' },
   ),
   mutant('votes-at-once-after-losing-its-memory', {

@@ -24,28 +24,28 @@ export interface Degradation {
 
 /** A message normally takes between `min` and `min + more` to arrive. */
 const TRAVEL_MS = { min: 0.1, more: 0.4 };
-/** The reconnect delay: normally, and before `fastReconnectUntilMs`. */
+/** The range of the delay before a socket reconnects. `FAST_RECONNECT_MS` applies instead until the time `fastReconnectUntilMs`. */
 const RECONNECT_MS = { min: 20, max: 300 };
 const FAST_RECONNECT_MS = { min: 1, max: 10 };
 
-/** The largest message that passes a link that drops large packets. Less than a real MTU, because texts are shorter here too. */
+/** The size above which a faulty link drops a message. It is below a real MTU, because the simulated messages are short too. */
 export const MTU_BYTES = 800;
 
 export class NetworkConditions {
   /** Whether a late reply is mistaken for the reply to the current request. */
   staleAnswers = false;
-  /** If set, the first reply that each host got from each address. After a restart, the host gets that old reply again. */
+  /** If set, this records the first reply that each host got from each address, and a restarted host is sent that stale reply again. */
   firstAnswers: Map<string, Uint8Array> | undefined;
   /** Until this time reconnects are nearly instant, so that multi-step faults finish before timeouts fire. */
   fastReconnectUntilMs = 0;
   private readonly degradations = new Set<Degradation>();
-  /** The worst values among all active degradations. */
+  /** This field and the next four each hold the highest value that any active degradation sets. */
   private readonly loss: Record<Channel, number> = { publish: 0, request: 0, answer: 0, client: 0 };
   private repeats = 0;
   private overtaken = 0;
   private slow = 0;
   private slowMs = 0;
-  /** The time until which each link is cut. `runs` holds the same for single channels of a link. */
+  /** The time until which each link drops all messages. `runs` has the time until which a link drops one class of messages. */
   private readonly cuts = new Map<Link, number>();
   private readonly runs = new Map<Link, number>();
   /** The links that silently drop large packets. */
@@ -88,7 +88,7 @@ export class NetworkConditions {
     return frames.reduce((bytes, frame) => bytes + frame.length, 0) > MTU_BYTES;
   }
 
-  /** Drops all messages of one channel on a link, as with a full queue or a subscriber that joins late. */
+  /** Drops all messages of one class on a link, as ZeroMQ does when a queue is full or a subscriber has not connected yet. */
   lose(from: string, to: string, channel: Channel, untilMs: number): void {
     extend(this.runs, link(from, to) + channel, untilMs);
   }

@@ -7,11 +7,11 @@ import type { Fault } from './plan';
 /** The largest fraction of messages that is lost, duplicated or reordered. */
 const MAX_AFFECTED = 0.3;
 const MAX_SLOW = 0.5;
-/** The range of the longest delay of a slow message. */
+/** A `delay` fault slows messages by up to a maximum, which is drawn between `min` and `min + more`. */
 const SLOW_MS = { min: 20, more: 1500 };
 /** A flapping link is cut for the first half of each such period. */
 const FLAP_MS = 200;
-/** The fraction of resets that close all connections. The others close one in `RESET_ONE_OF`. */
+/** The fraction of `reset` faults that close all connections. The other ones close one connection in every `RESET_ONE_OF`. */
 const RESET_ALL_SHARE = 0.3;
 const RESET_ONE_OF = 5;
 
@@ -26,7 +26,7 @@ export class NetworkFaults {
 
   loseSome(fault: Fault): string {
     const share = MAX_AFFECTED * fault.severity;
-    // A non-empty subset of the channels.
+    // Choose a random non-empty subset of the message classes, as a bit mask.
     const bits = 1 + Math.floor(fault.secondVictim * (2 ** CHANNELS.length - 1));
     const some = CHANNELS.filter((_, at) => bits & (1 << at));
     this.degrade(fault, { loss: Object.fromEntries(some.map((channel) => [channel, share])) });
@@ -99,7 +99,7 @@ export class NetworkFaults {
     }
   }
 
-  /** Drops one server's outgoing requests or broadcasts until the repair. @returns the server's ID. */
+  /** Drops one server's outgoing requests or broadcasts until all faults are ended. @returns the server's ID */
   cutOneWay(random: Random): number {
     const { cluster } = this.context;
     const { leader, conditions, servers } = cluster;
@@ -115,8 +115,8 @@ export class NetworkFaults {
   }
 
   /**
-   * Makes one host's links drop large packets, in one direction or both, until the faults are repaired. The host has a server, and also a
-   * balancer if there are several.
+   * Makes the links of one machine drop large packets, in one direction or both, until all faults are ended. The affected machine runs one
+   * server, and also the second balancer if the cluster has two.
    * @returns the server's ID
    */
   dropLarge(random: Random): number {

@@ -10,7 +10,7 @@ import type { Scheduler } from './scheduler';
 /** Observes every message that is sent, for the trace and the checks. */
 export interface Tap {
   sent(from: VirtualProcess, to: string, channel: Channel, frames: Frames, fate: 'arrives' | 'lost'): void;
-  /** A message was not sent because its recipient does not read. */
+  /** Called when a send is refused because the recipient has too many unread messages. */
   refused(): void;
 }
 
@@ -53,7 +53,7 @@ export class Network {
     return isCut ? undefined : bound;
   }
 
-  /** Whether any link is held, or any filter rule is active. */
+  /** Whether a fault is currently holding back the messages on a link, or filtering messages by their content. */
   get isHolding(): boolean {
     return this.held.size > 0 || this.messageFilter.isActive;
   }

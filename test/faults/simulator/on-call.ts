@@ -47,11 +47,11 @@ const ACTS = 40;
 const MAX_POSTS = 5;
 /** The share of pushes that fail during the faults. */
 const FAILING = 0.3;
-/** The deadline for an escalation step and its pushes, even if the gateway that sends them fails. */
+/** The time within which a due escalation step must happen and its pushes must be sent, even if the sending gateway fails. */
 const ON_TIME_MS = 10_000;
-/** The deadline after the faults, which includes the longest backoff of a failed push. */
+/** How long the cluster may take to settle after the faults. It allows for the longest delay before a failed push is retried. */
 const RECOVERED_MS = 60_000;
-/** Clocks skip forward to this long before an escalation step, so that a step that comes too early is detected. */
+/** When the clocks skip forward to an escalation step, they stop this much short of it, to detect a step that happens too early. */
 const LEAD_MS = 1500;
 
 export type Until = (condition: () => boolean, atMs: number) => Promise<void>;
@@ -116,9 +116,12 @@ export class OnCall {
   private readonly model: UrgentModel;
   private readonly admin: Teammate;
   private readonly people: readonly Teammate[];
-  /** The push sender of each gateway. Killed gateways stay here until the cluster settles, as their last reports may still commit. */
+  /** The push sender of each gateway. A killed gateway's entry stays until the faults are over, as its last commands may still commit. */
   private readonly senders = new Map<VirtualGateway, Sender>();
-  /** The messages with a confirmed acknowledgement. A single server can confirm one before the checks see its round. */
+  /**
+   * The urgent messages for which a teammate's acknowledgement was confirmed. They are compared with the model later, because in a
+   * one-server cluster the confirmation can be sent before the model has seen the round.
+   */
   private readonly confirmed = new Set<Urgent>();
   private posts = 0;
   private failing = 0;
@@ -138,7 +141,10 @@ export class OnCall {
     this.people = NICKS.map((nick, at) => new Teammate(cluster, nick, 9300 + at, onConfirmed));
   }
 
-  /** Before the faults, everybody subscribes and the admin creates the groups. @throws Violation */
+  /**
+   * Prepares the scenario before the faults: all teammates register for pushes, and the admin creates the on-call groups.
+   * @throws Violation
+   */
   async setUp(): Promise<void> {
     const { cluster, admin, people } = this;
     this.startSenders();
@@ -205,7 +211,7 @@ export class OnCall {
     await this.until(() => people.every(({ pending }) => pending.size === 0), cluster.nowMs + ON_TIME_MS);
     this.skip(HOUR_MS);
     await this.settle('an hour', ON_TIME_MS);
-    // The model fails the run if any further push or step happens. Each post makes the sender look for due pushes.
+    // Check that paging has stopped for good: the model reports any further push or escalation. The posts wake up the push sender.
     for (let turns = 2; turns > 0; turns -= 1) {
       admin.post({ type: 'say', room: ROOM, text: 'all quiet', kind: 'message' });
       this.skip(10 * MINUTE_MS);
@@ -291,8 +297,8 @@ export class OnCall {
   private skip(ms: number): void {
     this.cluster.note('time', `skips ${Math.round(ms / 1000)} s`);
     this.cluster.scheduler.skippedMs += Math.round(ms);
-    // Servers remember their readings of each peer's clock for a minute, and use the median. Shift those readings too, or stale
-    // readings of removed servers could outvote the current ones.
+    // Each server remembers the offsets of its peers' clocks for a minute, and trusts their median. Shift the remembered offsets too.
+    // Otherwise those of removed servers, which are never updated, could make the new time look wrong.
     for (const { core } of this.cluster.running) {
       const { heard } = core.logClock as unknown as { heard: Map<number, { offsetMs: number }> };
       for (const clock of heard.values()) clock.offsetMs += Math.round(ms);

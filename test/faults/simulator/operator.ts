@@ -1,4 +1,4 @@
-/** A simulated operator who runs `synod members` during the faults. Each proposal triggers extra faults. */
+/** A simulated operator who adds and removes servers during the faults, as `synod members` does. Each change triggers extra faults. */
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { ChangeOfMembers } from '../../../src/server/peers/member-change';
 import type { VirtualCluster } from './cluster';
@@ -59,7 +59,7 @@ export class Operator {
     if (step.type === 'propose') {
       const slot = cluster.servers.find(({ id }) => id === step.to);
       const propose = () => slot?.watched?.shell.perform(slot.watched.core.proposeChange(step.change));
-      // Sometimes delay the proposal, so that its tickets, which name each member's disk and process, are out of date on arrival.
+      // Sometimes delay the proposal. It identifies each member's disk and process, so a wipe or restart meanwhile makes it outdated.
       cluster.scheduler.after(random.next() < 0.8 ? 5 : 600, () => slot?.process?.guard(propose)());
       if (!wasProposed) this.addFaults();
     }

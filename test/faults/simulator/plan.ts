@@ -45,7 +45,7 @@ const OTHER_FAULTS = [
 
 export const FAULT_KINDS = [...OTHER_FAULTS, ...AIMED_DAMAGE] as const;
 
-/** Targeted faults need a healthy cluster, so each enabled one is scheduled and retried until it can strike. */
+/** The faults that can strike only in a certain cluster state. Each one that is enabled is always scheduled, and retried if it fails. */
 export const TARGETED: readonly FaultKind[] = [
   'clock-days',
   'ghost',
@@ -61,9 +61,9 @@ export const TARGETED: readonly FaultKind[] = [
 
 /** Faults that persist after all others are repaired. The cluster must go on without the affected server. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way', 'mtu'] as const;
-/** Damage to running servers that only the scrubber finds, after all other faults (rot.ts). */
+/** Kinds of silent disk damage (rot.ts). They hit running servers after all other faults, and only the scrubber can find them. */
 const ROT = ['rotten-journal', 'rotten-snapshot', 'lost-directory', 'lost-chunk'] as const;
-/** Conditions of a whole run, such as stale replies or diskless servers, and of its final phase. */
+/** Options that a seed can enable besides single faults. They apply to a whole run (such as diskless servers), or add a final phase. */
 export const CONDITIONS = [
   'stale-answers',
   'memory',
@@ -92,7 +92,7 @@ export interface Fault {
   readonly atMs: number;
   /** How long the fault lasts, or its victim stays down. */
   readonly forMs: number;
-  /** Five random numbers in [0, 1). They choose whether the leader is hit, the victim, a second victim, the variant and the severity. */
+  /** This and the next four are random numbers in [0, 1). They choose: leader or not, the victim, a second victim, variant, severity. */
   readonly aim: number;
   readonly who: number;
   readonly secondVictim: number;
@@ -131,7 +131,7 @@ export interface Plan {
   readonly faults: readonly Fault[];
   /** Whether a late reply is mistaken for the reply to the next request, as with ZMQ_REQ_RELAXED without correlation. */
   readonly staleAnswers: boolean;
-  /** Whether the first request of a restarted server gets the reply that its first process got. */
+  /** Whether a restarted server's first request to a peer is answered with a stale reply: the first that this peer ever sent to it. */
   readonly oldAnswers: boolean;
   readonly lasting: readonly Lasting[];
   readonly rot: readonly Rot[];
@@ -143,7 +143,7 @@ export interface Plan {
   readonly mixesVersions: boolean;
   /** Whether an extra member floods the cluster with the largest commands of every kind (greedy.ts). */
   readonly hasGreedy: boolean;
-  /** At the end the cluster is restored from a backup, twice. This replaces lasting faults and the rollback of all servers. */
+  /** Whether the run ends with two restores from a backup. Such a run has no lasting faults, and no rollback of all servers. */
   readonly restores: boolean;
   /** Afterwards the same faults hit a second cluster, in which a team sends urgent messages (on-call.ts). */
   readonly hasUrgent: boolean;
@@ -168,8 +168,9 @@ const REORDERINGS = 20;
 /** The probability that a seed enables a kind of fault. */
 const SHARE_ON = 0.45;
 /**
- * The faults of stale-vote.ts and stale-promise.ts need five healthy servers. So they are scheduled early, and in most runs with five
- * servers. Other faults usually interrupt them, so some of these runs have no other faults.
+ * Scheduling of the faults in stale-vote.ts and stale-promise.ts, which need at least five healthy servers and so would be rare. Most runs
+ * with that many servers (`share`) get one at the start (within `soonestMs`). Because other faults usually disrupt it, some of these runs
+ * (`aloneShare`) have no other faults.
  */
 const STALE_VOTE = { servers: 5, share: 0.8, soonestMs: 1500, aloneShare: 0.15 };
 const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
@@ -220,7 +221,7 @@ const ROUNDS = [
 
 const LASTS_MS = { min: 8000, max: 20_000 };
 const MIN_EVENTS = 5000;
-/** The shortest run. Busy clusters run for less time, so that all runs have about as many events. */
+/** The minimum length of the fault phase. The busier a cluster, the shorter that phase, so that all runs have about as many events. */
 const SHORTEST_MS = 3000;
 
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
@@ -247,7 +248,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   };
   const restores = wanted.has('restores') && !wanted.has('memory') && !wanted.has('members');
   const hasSecondLog = restores || wanted.has('all-old-copies');
-  // The restores take about half of such a run, so its fault phase is shortened.
+  // The two restores from a backup take about as long as half a normal run, so halve the fault phase to make up for them.
   const share = restores ? 0.5 : 1;
   const durationMs = share * Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
   const plan: Omit<Plan, 'faults'> = {
@@ -259,7 +260,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     durationMs,
     minEvents: share * MIN_EVENTS,
     snapshotBytes: pick(random, [1500, 6000, 30_000, 1_000_000]),
-    // Frequent snapshots make a server that is ahead truncate rounds that the others lack.
+    // The fault `one-ahead` needs frequent snapshots, so that the server that is ahead truncates rounds which the others still lack.
     snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
     snapshotPartBytes: pick(streamOf(seed, 54), [600, 2000, 1_000_000]),
     ...pick(random, ROUNDS),
@@ -295,8 +296,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
 }
 
 /**
- * A server holds back posts while its unwritten checkpoints, at `snapshotBytes` each, reach `waitingBytes`. A permanently slow disk
- * cannot write a checkpoint every other round, so such a plan allows ten unwritten ones (the product's default is eight).
+ * Lowers `snapshotBytes` for plans that combine a permanently slow disk with a snapshot every two or three rounds. Such a disk falls
+ * behind, and a server stops accepting posts once its unwritten snapshots, counted as `snapshotBytes` each, add up to `waitingBytes`. The
+ * lower value lets ten snapshots wait, which is close to the eight that the default settings allow.
  */
 function snapshotBytesOf({ snapshotBytes, snapshotRounds, lasting }: Omit<Plan, 'faults'>): number {
   return lasting.includes('slow-for-minutes') && snapshotRounds <= 3 ? Math.min(snapshotBytes, 30_000) : snapshotBytes;
@@ -309,7 +311,7 @@ export function streamOf(seed: number, purpose: number): Random {
   return random;
 }
 
-/** A rough, measured estimate of how long such a cluster takes to produce a run's events. */
+/** Estimates how much virtual time a cluster of this size and load needs to produce `MIN_EVENTS` events. The factors were measured. */
 function lastingMs({ servers, clients, postEveryMs }: Pick<Plan, 'servers' | 'clients' | 'postEveryMs'>): number {
   const eventsAMs = servers ** 2 * (0.03 + (1.8 * clients) / postEveryMs);
   return Math.max(SHORTEST_MS, MIN_EVENTS / eventsAMs);

@@ -1,11 +1,11 @@
-/** Mutation testing of the simulator: a planted bug that survives shows a blind spot. */
+/** Mutation testing of the simulator: plants known bugs in the real code. A bug that no seed finds shows a gap in the simulator. */
 import { availableParallelism } from 'node:os';
 import { runSeeds } from './pool';
 
 /** Each mutant must be found within this many seeds. */
 export const MAX_SEEDS = 300;
 
-/** Failures that do not count as finding the bug: the mutant itself crashes, or the seed timed out, as it may on a busy machine. */
+/** Failures that do not count as finding a planted bug: a JavaScript error in the changed code, or a timeout (as on a busy machine). */
 const BROKEN = /TypeError|ReferenceError|is not a function|of undefined|it takes more than/;
 
 export interface Hunt {
@@ -23,15 +23,15 @@ export async function hunt(names: readonly string[], options: Hunt): Promise<{ f
   const found: string[] = [];
   const missed: string[] = [];
   const unchanged = new Map<number, Promise<unknown>>();
-  // If the seed also fails without the planted bug, it has found a different, real bug.
+  // A failing seed counts only if it passes without the planted bug. Otherwise it has found a real bug instead.
   const passesUnchanged = async (seed: number) => {
     if (!unchanged.has(seed)) unchanged.set(seed, runSeeds({ from: seed, count: 1, plan: {} }));
     if ((await unchanged.get(seed)) === undefined) return true;
     console.log(`seed ${seed} fails without a planted bug: npm run simulate -- --seed ${seed}`);
     return false;
   };
-  // Search for several bugs in parallel, with one thread for each. Searching for one bug at a time on all threads would be slower: each bug
-  // needs new threads, and a new thread takes several times as long for its first seeds.
+  // Give each planted bug one thread, and search for several bugs at once. Using all threads for one bug at a time would be slower: a bug
+  // is planted when a thread loads the code, so every bug needs new threads, and these are slow until V8 has warmed up.
   const huntSome = async () => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       const run = await runSeeds({ ...seeds, plan: {}, mutant, threads: 1 });

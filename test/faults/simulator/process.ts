@@ -58,7 +58,7 @@ export class VirtualProcess implements Machine {
     readonly host: Host,
     private readonly scheduler: Scheduler,
     private readonly random: Random,
-    /** Runs each callback of this process, and then the checks. */
+    /** A wrapper through which every callback of this process is run, so that the cluster can check its invariants afterwards. */
     private readonly watch: (process: VirtualProcess, act: () => void) => void,
   ) {
     this.pid = randomInt(random, 1, 32_768);

@@ -51,7 +51,7 @@ export class PushRun {
     return new ChatSession((hooks) => this.client(machine, number, hooks), { onEvent: () => {} });
   }
 
-  /** Starts a gateway in this slot, after killing the one that was there. */
+  /** Starts gateway number `place`, which runs only a push sender. If a gateway with that number is running, it is killed first. */
   startGateway(place: number): void {
     this.gateways[place]?.kill();
     const machine = this.cluster.process(new Host(`gateway-${place}`));

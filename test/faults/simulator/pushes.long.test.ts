@@ -11,11 +11,11 @@ const WRITER = 9201;
 const FIRST_READER = 9202;
 /** The recipients. The push service of the first one never answers. */
 const READERS = ['stuck', 'ann', 'bob', 'cy'];
-/** Few enough that a contact method can queue all of them for one room. */
+/** The number of messages to each recipient. It is small enough that all their pushes fit into the queue of one contact method. */
 const MESSAGES = 8;
 const SEEDS = Array.from({ length: Number(process.env.PUSH_SEEDS ?? 3) }, (_, at) => at + 1);
 
-test.each(SEEDS)('no push is missed, and a hanging push service delays no other (seed %d)', async (seed) => {
+test.each(SEEDS)('under faults, all pushes arrive, even though the push service of one other recipient hangs (seed %d)', async (seed) => {
   const run = new PushRun(seed);
   const { cluster, plan, pushed } = run;
   for (const place of [0, 1]) run.startGateway(place);
@@ -45,7 +45,7 @@ test.each(SEEDS)('no push is missed, and a hanging push service delays no other 
   expect([...new Set(pushed)].sort()).toEqual(wanted.sort());
 });
 
-test('many subscribers get their pushes while one member keeps subscribing at push services that hang', async () => {
+test('all other recipients get their pushes although one member keeps registering devices at push services that never answer', async () => {
   const run = new PushRun(1, planOf(1, { servers: 3, kinds: [] }));
   run.startGateway(0);
   const writer = run.enter('writer', WRITER);

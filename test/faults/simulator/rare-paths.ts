@@ -90,7 +90,7 @@ export const RARE_PATHS = [
 export type RarePath = (typeof RARE_PATHS)[number];
 type Message = PeerEnvelope['message'];
 
-/** The rare path for each type of ignored message and each reason. */
+/** Maps the type of a message that Paxos ignores, and the reason for ignoring it, to the rare code path that is counted. */
 const IGNORED: Partial<Record<Message['type'], Partial<Record<Ignored, RarePath>>>> = {
   Accept: { 'stale ballot': 'an Accept below the promise refused' },
   Accepted: { 'stale incarnation': 'a vote of an earlier life dropped' },
@@ -100,11 +100,11 @@ const IGNORED: Partial<Record<Message['type'], Partial<Record<Ignored, RarePath>
 
 export class RarePaths {
   readonly counts = new Map<RarePath, number>(RARE_PATHS.map((path) => [path, 0]));
-  /** What was proposed for rounds that are not chosen yet, by ballot. */
+  /** The values that were proposed for rounds that are not chosen yet, by round and then by ballot. */
   private readonly proposed = new Map<number, Map<string, Uint8Array>>();
   /** The peer that was last asked for each file. */
   private readonly requested = new Map<string, number>();
-  /** The recovering servers, each with the number of leaders before its recovery began. */
+  /** The servers that are recovering. `leaders` counts the leaders elected before the recovery began, to detect an election during it. */
   private readonly recovering = new Map<ServerCore, { readonly leaders: number; readonly isOutdated: boolean }>();
   private readonly observers = new Map<ServerCore, MessageObserver>();
   private readonly restoring = new Set<ServerCore>();
@@ -123,8 +123,8 @@ export class RarePaths {
       observer.onArrived(from, message);
       return onPeer.call(core, from, logId, message, ...more);
     };
-    // A message counts only once it reaches Paxos. A server that has not chosen a log yet holds messages back, and passes them on later, in
-    // another order, or never. To Paxos, that is the same as a network that delays and loses them.
+    // Observe messages when Paxos processes them, and not when they reach the server. A server that does not know yet which log it belongs
+    // to holds messages back, and may pass them on later, in another order, or never.
     const { step } = replica;
     replica.step = (from, message, nowMs, requestId) => {
       if (from === replica.context.me) return step.call(replica, from, message, nowMs, requestId);
@@ -216,7 +216,8 @@ export class RarePaths {
 interface RecoveryReplies {
   readonly incarnation: number;
   /**
-   * For each peer whose reply is complete, its standing (such as voter). `first` has the first stored round of peers with a truncated log.
+   * The peers whose reply has arrived in full, each with its standing (such as voter). For a peer that has truncated some of the requested
+   * rounds, `first` has the first round that it still stores.
    */
   readonly all: Map<number, string>;
   readonly first: Map<number, number>;
@@ -243,10 +244,10 @@ class MessageObserver {
   private current: PaxosMessage | undefined;
   private isIgnored = false;
   private wasLeader = false;
-  /** The starting points of the reply pages that have yet to arrive. */
+  /** The next pages that multi-page replies have announced, each identified by its reply and its first round. */
   private readonly pages = new Set<string>();
   private vector: CrashVector;
-  /** Whether the current message is from an incarnation that is known to have ended. */
+  /** Whether the message being processed was sent before its sender lost its data, as far as the receiver knows. */
   private isOver = false;
   /** The recovery replies that this server has received in its current incarnation. */
   private replies: RecoveryReplies = noReplies(0);
@@ -340,7 +341,7 @@ class MessageObserver {
     }
   }
 
-  /** Checks that a server which votes again got complete replies from enough peers, and adopted them. */
+  /** Checks that a server that has finished recovery got complete replies from enough peers, and took over their promises and values. */
   checkRecovered(wasOutdated: boolean): void {
     const { memory, membership } = this.replica.context;
     const { first, all, incarnations, promised, accepted } = this.replies;
@@ -363,7 +364,7 @@ class MessageObserver {
     return this.replica.context.me;
   }
 
-  /** Checks that no vote or promise of an ended incarnation is still counted. */
+  /** Checks that the server no longer counts a vote or promise once it knows that the sender has lost its data since. */
   private checkIncarnations(): void {
     const { vector } = this.replica.context.memory;
     if (vector === this.vector) return;
@@ -375,7 +376,7 @@ class MessageObserver {
     throw new Violation('crash vectors', `server ${this.me} still counts what was said in a life that is over`);
   }
 
-  /** Checks that a promise is not counted before its last page has arrived. */
+  /** Checks that a candidate does not count a Promise that is split into pages until the last page has arrived. */
   private checkPages(from: number): void {
     const { phaseOne, role } = this.replica.election;
     const promises = (phaseOne as unknown as { readonly promises: Quorum } | undefined)?.promises;
@@ -418,7 +419,7 @@ class MessageObserver {
   }
 }
 
-/** Whether a quorum still counts a server in an incarnation that has ended. */
+/** Whether a set of votes or promises includes one from a server that has since lost its data, according to the crash vector. */
 function isOver(quorum: object, vector: CrashVector): boolean {
   const { incarnations } = quorum as { readonly incarnations: readonly number[] };
   return incarnations.some((incarnation, at) => incarnation > 0 && incarnation < (vector[at] ?? 0));

@@ -6,11 +6,12 @@ export class Repeats {
   /** The outcome of each command, by session and sequence number. */
   private readonly seen = new Map<string, string>();
 
-  /** @returns how many of the outcomes were repeats */
+  /** Checks each outcome against any earlier one of the same command. @returns how many commands had been seen before */
   check(outcomes: readonly Outcome[]): number {
     let repeated = 0;
     for (const { session, firstSeq, count, round, firstPosition, refusal } of outcomes) {
-      // An ended session keeps no outcomes, so its repeats get `session-gone`.
+      // The servers forget a session's outcomes when it ends, so a command that is resent afterwards is rightly refused with
+      // `session-gone`.
       if (refusal?.code === 'session-gone') continue;
       for (let offset = 0; offset < count; offset += 1) {
         const command = `${session} ${firstSeq + offset}`;

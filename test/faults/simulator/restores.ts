@@ -1,6 +1,7 @@
 /**
- * The last phase of some runs: the cluster is restored twice from the same backup. Each time, up to f servers miss the restore, and keep
- * their old data or have none. The per-round checks can follow only one log, so this phase is judged by what users and operators see.
+ * The last phase of some runs: the cluster is restored twice from the same backup. Each time, a minority of the servers miss the restore,
+ * and keep their old data or have none. A restore starts a new log, which the invariant checks of checks.ts cannot follow, so this phase
+ * checks only what users and operators would see.
  */
 
 import { ChatMachine } from '../../../src/chat/machine';
@@ -21,7 +22,7 @@ import { readRoom } from './kept-files';
 import { Violation } from './trace';
 
 const ROOM = 'lobby';
-/** The time that servers outside the restored log get to find each other first. */
+/** How much later the restored servers start than those that missed the restore, which thus have a chance to form a cluster first. */
 const HEAD_START_MS = 300;
 
 /** Runs the cluster until the condition holds. @throws Violation if that takes too long */
@@ -30,7 +31,7 @@ export type Await = (what: string, condition: () => boolean) => Promise<void>;
 export class Restores {
   private readonly files = memoryStorage();
   private readonly logIds = new Set<string>();
-  /** The texts posted after earlier restores, which a later restore must undo. */
+  /** The texts that were posted after the first restore. They are not in the backup, so the second restore must remove them. */
   private readonly undone: string[] = [];
 
   constructor(
@@ -45,7 +46,8 @@ export class Restores {
     const kept = cluster.checks.messagesBefore(ROOM, (await this.open(file)).chat.position);
     cluster.checksRounds = false;
     for (const { core } of cluster.running) this.logIds.add(core.logId);
-    // The first restored log gets more messages than the second, so that servers left over from it seem to be ahead.
+    // Post more after the first restore than after the second. A server that misses the second restore then has the longer log, and must
+    // still give it up.
     for (const messages of [4, 1]) await this.restore(file, kept, messages);
   }
 

@@ -1,4 +1,7 @@
-/** Simulates bit rot on running servers after all other faults. Nobody reads the damaged data, so the scrubbers must find it (ADR 72). */
+/**
+ * Silently damages the files of running servers after all other faults (bit rot). No request reads the damaged data, so only the scrubber,
+ * which rereads a server's files in the background, can find it (ADR 72).
+ */
 import { eventsOf } from '../../../src/chat/values/events';
 import { unreachable } from '../../../src/lib/assert';
 import type { Random } from '../../../src/lib/prng';
@@ -78,7 +81,10 @@ export class Rotting {
     await this.settle();
   }
 
-  /** Damages the same chunk on all servers. Exactly its messages must be reported as lost, and a wiped server must still get the rest. */
+  /**
+   * Damages the same chunk of a history segment on all servers, so that no intact copy is left. The servers must report exactly that
+   * chunk's messages as lost, and a server that is wiped afterwards must still be able to fetch all other messages.
+   */
   private async loseChunk(): Promise<void> {
     const { cluster, random } = this;
     const { checks, servers } = cluster;
@@ -101,7 +107,7 @@ export class Rotting {
     await this.until('the loss is reported', () => losses.length > 0);
     const wiped = cluster.f > 0 ? pick(servers, random.next()) : undefined;
     if (wiped) cluster.wipeServer(wiped);
-    // A server may still have the chunk in its cache.
+    // Restart all servers, because one may still have an intact copy of the chunk in its cache.
     this.crashAll();
     await this.until('all servers vote despite the loss', () => this.isCalm());
     if (wiped) checks.paths.take('a wiped server that caught up despite a loss');
@@ -110,7 +116,7 @@ export class Rotting {
     for (const slot of servers) await this.checkUnreadable(slot, chunk.messages);
   }
 
-  /** Checks that a server can read all retained messages, except for this many. */
+  /** Checks that exactly `lost` of the unexpired messages are unreadable on this server. */
   private async checkUnreadable(slot: ServerSlot, lost: number): Promise<void> {
     const { context } = internalsOf(slot);
     const { checks } = this.cluster;

@@ -59,7 +59,9 @@ class Shrinking {
     }
   }
 
-  /** Keeps the plan as the best one if it fails in the same way, in no more events. @returns whether it did */
+  /**
+   * Runs a candidate plan, and keeps it as the best so far if it fails in the same way with no more events. @returns whether it was kept
+   */
   private async try(plan: Plan): Promise<boolean> {
     if (this.tried >= MAX_TRIES) return false;
     this.tried += 1;
@@ -70,7 +72,7 @@ class Shrinking {
   }
 }
 
-/** The violation without names and numbers, so that runs that hit the same bug usually compare equal. */
+/** The violation's message with names and numbers removed, so that two runs that hit the same bug usually give the same text. */
 function kindOf({ violation }: RunResult): string {
   if (!violation) return '';
   const [line = ''] = violation.message.split('\n');

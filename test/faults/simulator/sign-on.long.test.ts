@@ -12,7 +12,7 @@ import { FaultInjector } from './fault-injector';
 import { Host } from './process';
 import { PushRun } from './push-run';
 
-test('no refresh token is used twice, and a suspension ends sessions and pushes', async () => {
+test('two gateways never use the same refresh token twice, and a user who is disabled at the identity provider loses sessions and pushes', async () => {
   const run = new PushRun(1);
   const { cluster, plan } = run;
   const used = [] as string[];

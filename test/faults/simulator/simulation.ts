@@ -26,17 +26,17 @@ const CONVERGE_MS = 30_000;
 const LASTING_WITHIN_MS = 60_000;
 /** The deadline for converging while one host drops large packets. */
 const MTU_WITHIN_MS = 15_000;
-/** Roughly how long after posting has resumed the stalled connections of a host that drops large packets are open again. */
+/** The pause before the second batch of large posts: roughly the time until connections blocked by a dropped packet are reopened. */
 const RECONNECTED_MS = 3000;
 /** A run counts as endless after this many events for every three servers. Most events are disk calls. */
 const MAX_EVENTS = 500_000;
-/** A run with few events is extended to at most this multiple of its fault phase. */
+/** The fault phase is extended until the run has enough events, but to at most this multiple of its planned length. */
 const LONGEST = 60;
-/** How often copying all servers is retried while one of them has lost data. */
+/** The interval at which copying all servers' disks (for a later rollback) is retried while one server is still recovering. */
 const COPY_AGAIN_MS = 200;
 /** The mean time between two faults of gateways. */
 const GATEWAY_FAULT_MS = 1000;
-/** The end condition is evaluated once per this many events. */
+/** `until` evaluates its condition only once per this many events, because that costs more than most events do. */
 const POLL_EVERY = 64;
 /** Calling `then` on a resolved promise queues a microtask more cheaply than `queueMicrotask` does. */
 const SETTLED = Promise.resolve();
@@ -171,7 +171,7 @@ class Run {
     await team.finish(() => this.isEqual());
   }
 
-  /** Starts the plan's membership changes and upgrades. @returns a function that keeps further ones from starting */
+  /** Starts the simulated operators who add, remove and upgrade servers. @returns a function that stops them from starting more changes */
   private startOperators(): () => void {
     const { cluster, plan } = this;
     const operator = new Operator(cluster, plan, this.injector);
@@ -220,7 +220,7 @@ class Run {
     await this.checkProgress(() => this.isEqual());
   }
 
-  /** Checks that large posts are confirmed in time, also after the stalled connections were closed and reopened. */
+  /** Checks that large posts are confirmed in time while one host drops large packets, before and after its connections are reopened. */
   private async checkLargePosts(isEqual: () => boolean): Promise<void> {
     const { cluster } = this;
     for (const pauseMs of [0, RECONNECTED_MS]) {
@@ -268,7 +268,7 @@ class Run {
     this.injector.repair();
   }
 
-  /** Rolls all servers back. Clients that saw lost messages must be told, and new posts must be committed. */
+  /** Rolls all servers back to older disk copies. Clients that saw messages which are now lost must be told, and posting must work. */
   private async checkRollback(): Promise<void> {
     const { cluster } = this;
     if (!this.rollBack) return;
@@ -340,8 +340,9 @@ class Run {
   }
 
   /**
-   * Runs events until the condition holds or `atMs` is reached. The promises of one event must settle before the next event runs. So each
-   * step is queued with `nextTick` from a microtask, which Node runs only after all other microtasks.
+   * Runs events until the condition holds or the time `atMs` is reached. All promise callbacks that one event triggers must run before the
+   * next event. To ensure that, a microtask schedules the next event with `nextTick`, whose callback Node then runs only after the
+   * microtask queue is empty.
    */
   private until(condition: () => boolean, atMs: number): Promise<void> {
     const { cluster } = this;
@@ -357,7 +358,8 @@ class Run {
           if (isPolling && condition()) return resolve();
           cluster.scheduler.step();
           this.steps += 1;
-          // Node reports unhandled rejections only once its tick and microtask queues are empty.
+          // Now and then yield to the event loop, because Node reports unhandled rejections only when its tick and microtask queues are
+          // empty.
           if (isPolling) setImmediate(step);
           else void SETTLED.then(tick);
         } catch (error) {

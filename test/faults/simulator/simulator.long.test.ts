@@ -31,8 +31,8 @@ test.each([4, 11])("posts go on while one host's links drop large packets, with 
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
 });
 
-// Each bug is found by the seed that is listed with it. The following seeds are tried too, so that the test still passes if a change to the
-// simulator alters what each seed does.
+// Each planted bug is listed with a seed that is known to find it. The next few seeds are tried as well, so that the test still passes when
+// a change to the simulator alters what each seed does.
 test.each([
   ['votes-with-gaps', 2, ['all-journals'], 'lacks committed rounds'],
   ['gaps-are-forgotten-by-a-write', 19, ['all-journals'], 'forgets that rounds are committed'],

@@ -9,13 +9,13 @@ import type { FaultContext } from './fault-context';
 import type { PeerMessage } from './message-filter';
 
 const POLL_MS = 3;
-/** A candidate gives up after 400 ms at the earliest: the fault must finish before that. */
+/** The time limit for the wiped server's recovery. The candidate must still be waiting for promises, and may give up after 400 ms. */
 const TIMEOUT_MS = 380;
 /** The time allowed for new posts to be chosen, or for a Prepare to be answered. */
 const ROUND_TRIP_MS = 15;
-/** How long the leader is unreachable. */
+/** How long the leader is cut off from the servers that are to elect the candidate. */
 const MISSED_MS = 90;
-/** How long other servers are kept from standing for election. */
+/** How long all servers except the chosen candidate are kept from standing for election. */
 const ALONE_MS = 700;
 
 type Type = PeerMessage['type'];
@@ -29,9 +29,9 @@ export class StalePromise {
     private readonly context: FaultContext,
     private readonly wiped: ServerSlot,
     private readonly candidate: ServerSlot,
-    /** The old leader and the servers on its side. */
+    /** The old leader, and the followers that stay connected to it and never hear from the candidate. */
     private readonly old: readonly ServerSlot[],
-    /** The servers whose promises are delayed. */
+    /** The servers that get the candidate's Prepare late, and so promise last. */
     private readonly late: readonly ServerSlot[],
     private readonly forMs: number,
   ) {}
@@ -42,8 +42,8 @@ export class StalePromise {
     const { leader, servers, network, config } = cluster;
     if (!leader || servers.length < 5 || cluster.running.length < servers.length || network.isHolding) return undefined;
     const others = servers.filter((one) => one !== leader);
-    // The wiped server cannot reach the candidate, and asks the peer with the lowest ID first when it catches up. So pick the highest ID as
-    // the candidate.
+    // Make the server with the highest ID the candidate. The wiped server will be cut off from the candidate, and catches up from peers in
+    // the order of their IDs, so this keeps it from waiting for an unreachable peer.
     const candidate = others.pop() as ServerSlot;
     const wiped = others.splice(randomInt(random, 0, others.length), 1)[0] as ServerSlot;
     const old = [leader, ...others.splice(0, cluster.f - 1)];
@@ -78,7 +78,7 @@ export class StalePromise {
     });
     this.ends.push(promised);
     context.later(ALONE_MS, () => this.end());
-    // These servers lose the leader, so that they stand for election or support a candidate.
+    // Cut these servers off from the leader, so that they stand for election or support a candidate.
     for (const { host } of [candidate, wiped, ...late]) {
       conditions.cut(leader.host.name, host.name, nowMs + MISSED_MS);
       conditions.cut(host.name, leader.host.name, nowMs + MISSED_MS);
@@ -88,7 +88,10 @@ export class StalePromise {
     }
   }
 
-  /** The leader's side chooses a value with the vote of the wiped server, unknown to the others. */
+  /**
+   * Wipes and restarts the server that has just promised. From now on, the candidate and the servers that have yet to promise hear nothing
+   * of the values that the old leader gets chosen with the wiped server's vote.
+   */
   private wipe(): void {
     const { context, wiped, candidate, old, late } = this;
     const { cluster } = context;
@@ -125,8 +128,8 @@ export class StalePromise {
         conditions.cut(other.host.name, one.host.name, nowMs + this.forMs);
       }
     }
-    // Deliver the delayed Prepares first. Their replies tell the candidate of the wiped server's new incarnation before that server's old
-    // promise arrives.
+    // Deliver the delayed Prepares before the wiped server's old promise. The replies to them tell the candidate that this server has lost
+    // its disk since, so the candidate has all that it needs to reject that promise.
     for (const deliver of this.delayedPrepares) deliver();
     context.later(ROUND_TRIP_MS, () => this.end());
   }

@@ -10,9 +10,9 @@ import type { ServerSlot } from './cluster';
 import type { FaultContext } from './fault-context';
 
 const POLL_MS = 5;
-/** Delayed messages are released after this at the latest, as the other servers soon replace the leader. */
+/** The latest time at which the delayed messages are released. Any later, the other servers would have elected a new leader. */
 const TIMEOUT_MS = 1500;
-/** How long the leader reaches its two servers before the voter is wiped. */
+/** The range of the delay between the start of the fault and the wiping of the voter (server A in the description above). */
 const WIPE_AFTER_MS = { min: 20, max: 250 };
 
 export class StaleVote {
@@ -26,7 +26,7 @@ export class StaleVote {
     private readonly untilMs: number,
   ) {}
 
-  /** Starts the fault. @returns its description; undefined if too few servers are healthy or messages are held */
+  /** Starts the fault. @returns its description; undefined if too few servers are healthy, or another fault is delaying messages */
   static inject(context: FaultContext, random: Random, forMs: number): string | undefined {
     const { cluster } = context;
     const { leader, servers, network, config } = cluster;

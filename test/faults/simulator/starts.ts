@@ -1,6 +1,7 @@
 /**
- * Checks that a starting server asks enough peers before it votes or takes a new incarnation (src/paxos/identity.ts). Its disk may be empty
- * or rolled back, and a single peer may be the only one that can tell. The check counts the replies on the network.
+ * Checks that a starting server hears from enough peers before it votes, or picks a new incarnation number after losing its data
+ * (src/paxos/identity.ts). Its disk may have been wiped or rolled back, and perhaps only one peer knows enough to reveal that. The check
+ * counts the replies that it sees on the network, and does not rely on the server's own count.
  */
 import type { VoterStanding } from '../../../src/paxos/messages';
 import type { CoreInternals, Watched } from './checks';

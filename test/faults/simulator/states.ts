@@ -20,7 +20,7 @@ export function firstDifference(a: ChatImage, b: ChatImage): string | undefined 
   })?.name;
 }
 
-/** Values that differ in memory may still have the same encoding, for example if one was restored from a snapshot. */
+/** Compares two values by their encoded bytes. Equivalent values can differ in memory, for example if one was loaded from a snapshot. */
 function encodingComparer(schema: Schema<unknown>): Comparer {
   const isSame = comparerOf(schema);
   return (a, b) => isSame(a, b) || isEqual(toRow(schema, a), toRow(schema, b));
@@ -65,7 +65,7 @@ function isEqual(a: unknown, b: unknown): boolean {
 
 invariant(Mark.width === 4, 'areMarksEqual must compare each field of a mark');
 
-/** Compares retention marks, which make up most of a simulated state. One side may hold them packed and the other unpacked. */
+/** Compares two rooms' retention marks, which make up most of a simulated state. Either list may be in packed (binary) or unpacked form. */
 function areMarksEqual(a: Marks, b: Marks): boolean {
   const left = unpackMarks(a);
   const right = unpackMarks(b);

@@ -3,7 +3,7 @@ import type { FaultKind } from './plan';
 import { RARE_PATHS, type RarePath } from './rare-paths';
 import type { RunResult } from './simulation';
 
-/** This many seeds must take every rare path; otherwise the simulator has a blind spot. */
+/** A simulation with at least this many seeds fails unless every rare code path (rare-paths.ts) was taken in some run. */
 export const FULL_SEEDS = 1000;
 
 export class Summary {

@@ -24,23 +24,23 @@ const KINDS: readonly PeerMessage['type'][] = [
 /** How many messages each client posts in a burst, and the interval between them. */
 const BURST_POSTS = 8;
 const BURST_INTERVAL_MS = 2;
-/** The delay between the first Accept that arrives after a gap and the leader's removal. */
+/** How long `leaveHoles` lets the leader run after the first Accept that is not dropped, so that followers can vote for it. */
 const ACCEPTED_MS = 4;
-/** Just below the request timeout of 500 ms, after which a reply would be discarded. */
+/** The longest time for which `wipeAfterVote` holds back a reply. Any later, the requester (timeout: 500 ms) would discard it. */
 const LATE_MS = 450;
 const POLL_MS = 5;
-/** How long a replaced leader is isolated, and how long it receives only `Values`. */
+/** For `replaceLeader`: how long the old leader is cut off entirely, and until when all messages to it except `Values` are dropped. */
 const REPLACED_MS = { alone: 200, told: 380 };
-/** How long the fault waits for file chunks to corrupt. */
+/** How long the `corruptSnapshots` fault stays active. During this time, it flips a bit in the first few file chunks that servers send. */
 const CORRUPT_MS = 5000;
-/** How long one server stays ahead, and the interval between posts meanwhile. */
+/** For `letOneAhead`: how long only one follower gets the votes (`min` plus up to `more`), and how often clients post meanwhile. */
 const AHEAD_MS = { min: 800, more: 1200 };
 const AHEAD_TALK_MS = 40;
 /** How long a follower is cut off from the leader by default. */
 const MISSED_MS = 120;
-/** With two candidates: how long the leader is cut off, and how long they cannot reach each other. */
+/** For `startTwoCandidates`: how long the leader is cut off from all followers, and how long the candidates are from each other. */
 const DUEL_MS = { alone: 500, both: 1500 };
-/** The longest time that a leader stays cut off before its successor proposes. */
+/** How long `leaveTwoValues` keeps the old leader cut off if no new leader proposes a value. */
 const SUCCESSOR_MS = 2000;
 
 export class TargetedFaults {
@@ -57,7 +57,7 @@ export class TargetedFaults {
     return `${kind} ${fault.how < 0.5 ? 'from' : 'to'} ${host.name} ${fate}`;
   }
 
-  /** Drops a leader's Accepts for a few rounds but not later ones, then removes it, so its successor finds gaps. */
+  /** Drops the leader's Accepts for a few rounds only, and then kills or isolates it. The next leader thus finds gaps in the log. */
   leaveHoles(fault: Fault): string | undefined {
     const { cluster } = this.context;
     const { leader } = cluster;
@@ -83,8 +83,9 @@ export class TargetedFaults {
   }
 
   /**
-   * Leaves two different values in one round. A leader proposes while nobody hears it. Its successor gets another value chosen, and is
-   * removed before anybody else learns that. The third leader then finds both values.
+   * Makes servers accept two different values for the same round. The leader is cut off, so only it accepts its own proposal. A second
+   * leader gets another value chosen for that round, and is killed or isolated before the others learn that it was chosen. A third leader
+   * then finds both values, and must pick the right one.
    */
   leaveTwoValues(fault: Fault): string | undefined {
     const { leader, servers } = this.context.cluster;
@@ -109,7 +110,7 @@ export class TargetedFaults {
     return `${name} and its successor propose different values`;
   }
 
-  /** Replaces an isolated leader, which then receives chosen values before it hears of the new leader. */
+  /** Isolates the leader until another is elected. The old leader then receives chosen values while it still believes that it leads. */
   replaceLeader(fault: Fault): string | undefined {
     const { cluster } = this.context;
     const { leader, servers, nowMs, conditions } = cluster;
@@ -157,7 +158,7 @@ export class TargetedFaults {
     return `${names.join(' and ')} both want to lead`;
   }
 
-  /** Delivers votes to only one follower, which commits and truncates its log while the leader does not. */
+  /** Lets only one follower receive votes. That follower commits rounds and truncates its log, while even the leader falls behind. */
   letOneAhead(fault: Fault): string | undefined {
     const { cluster } = this.context;
     const { leader, servers } = cluster;
@@ -168,7 +169,7 @@ export class TargetedFaults {
     if (!leader || !ahead || this.network.isHolding) return undefined;
     const { name } = ahead.host;
     const forMs = AHEAD_MS.min + AHEAD_MS.more * fault.severity;
-    // Catch-up replies are dropped too, so that the server ahead truncates its log first.
+    // Also drop the `Values` replies with which the other servers would catch up, so that the follower truncates rounds that they lack.
     const end = this.network.intercept({
       fate: 'lost',
       matches: (message, _, to) =>
@@ -180,7 +181,7 @@ export class TargetedFaults {
     return `only ${name} hears votes`;
   }
 
-  /** Corrupts file chunks in transit. The hash in the file's name must reveal that. */
+  /** Flips a bit in file chunks that servers send to each other. The receiver must detect this by the hash in the file's name. */
   corruptSnapshots(fault: Fault): string {
     let left = 1 + Math.floor(fault.severity * 3);
     const end = this.network.intercept({

@@ -7,7 +7,7 @@ export class Trace {
   readonly lines: string[] = [];
   events = 0;
 
-  /** `keeps` tells whether to keep the lines for display. That takes more time than the run itself, so usually only the hash is kept. */
+  /** If `keeps` is false, only the hash is computed. That is the usual case, as formatting the lines takes longer than the run itself. */
   constructor(readonly keeps: boolean) {}
 
   /** Adds an event, and its frames if it has any, to the hash. */

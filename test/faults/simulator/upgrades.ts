@@ -19,7 +19,7 @@ const BACK = { share: 0.3, withinMs: 400 };
 const UNFINISHED_SHARE = 0.25;
 
 export class Upgrades {
-  /** While this is false, a server is upgraded only if it is too old for its log. */
+  /** While this is false, no more upgrades start, except of a server that cannot run because the log already needs the next version. */
   isActive = true;
   private readonly random: Random;
   private readonly leftOld: number;
@@ -40,7 +40,7 @@ export class Upgrades {
     const { cluster, plan, random } = this;
     const old = cluster.servers.filter(({ version }) => version < NEXT_VERSION);
     const slot = pick(old, random.next());
-    // About twice as many steps as servers fit into a run.
+    // Choose the probability so that a run has about two upgrade attempts for each server.
     const isDue = random.next() < (2 * cluster.servers.length * POLL_MS) / plan.durationMs;
     if (slot && cluster.checks.version === NEXT_VERSION) {
       cluster.checks.paths.take('a server too old for its log');
@@ -52,7 +52,8 @@ export class Upgrades {
   private upgrade(slot: ServerSlot): void {
     const { cluster, plan, random } = this;
     this.install(slot, NEXT_VERSION);
-    // Never downgrade a diskless server. It could then be too old to run the log, while the others need exactly this server to recover.
+    // Never downgrade a diskless server. The log may already need the newer version, so that the server could not rejoin, and the other
+    // servers may be unable to recover without it.
     if (plan.storage === 'memory' || random.next() >= BACK.share) return;
     cluster.scheduler.after(random.next() * BACK.withinMs, () => {
       if (this.mayRestart(slot)) this.install(slot, PROTOCOL_VERSION);

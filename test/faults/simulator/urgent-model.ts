@@ -29,9 +29,9 @@ export interface Urgent {
   dueAt: number;
   /** The time at which each group of the chain was first paged. */
   since: number[];
-  /** Each page, as `nick time`. */
+  /** Every time that somebody was paged for this message, in the form `nick time`. */
   readonly escalations: Set<string>;
-  /** The time of the latest escalation step. `owed` holds the recipients whose devices that step has not reached yet. */
+  /** The time of the latest escalation step. `owed` holds the people whom that step paged, but whose devices have had no push yet. */
   steppedAt: number;
   owed: Set<string>;
   /** The people who have sent an acknowledgement. */
@@ -47,7 +47,7 @@ export class UrgentModel {
   private readonly nicks = new Map<number, string>();
   private readonly inRoom = new Set<string>();
   private readonly members = new Map<string, readonly string[]>();
-  /** The events that must follow in this round. */
+  /** The events that the model expects later in the round that is being checked. */
   private readonly expected: string[] = [];
 
   /** `delaysMs` has, for each group of the chain but the last, the time after which the page escalates to the next group. */
@@ -85,8 +85,9 @@ export class UrgentModel {
     if (!message.escalations.has(`${nick} ${time}`) || nick === OPTED_OUT)
       fail(`${nick} must not get this push of ${index}`);
     if (message.state === 'acknowledged' || message.state === 'deleted') {
-      // Each gateway may send one late push to a recipient, because its list of due pushes may have been in flight during the
-      // acknowledgement. It fetches the next list only after it has committed a round, so that list must be current.
+      // After an acknowledgement or deletion, each gateway may still send one push to each recipient, because it may have fetched its list
+      // of due pushes just before. A second push is a violation: the gateway commits a round before it fetches the next list, so that list
+      // is up to date.
       if (message.late.has(`${gateway} ${nick}`)) fail(`message ${index} is ${message.state}, and still pushed`);
       message.late.add(`${gateway} ${nick}`);
       this.paths.take('a push under way when its urgent message ended');

@@ -1,4 +1,4 @@
-/** A REQ socket on the virtual network: one request at a time, with a number that its answer carries. */
+/** A ZeroMQ REQ socket on the virtual network. It sends one request at a time, and matches the reply to it by a request number. */
 import type { Frames, Requester } from '../../../src/protocol/transport/transport';
 import type { Connection } from './connection';
 import type { NetworkConditions } from './network-conditions';

@@ -39,7 +39,7 @@ export class VirtualTransport implements Transport {
       const sent = [...subscribers].filter(
         (established) => established.connection.isOf(established) && established.connection.sendBack(frames),
       );
-      // The checks must also see a vote that goes to no subscriber, because its sender counts it (ADR 15).
+      // Report a broadcast to the invariant checks even if nobody is subscribed. It may be a vote, which its sender still counts (ADR 15).
       if (sent.length === 0) this.network.tap.sent(this.process, 'nobody', 'publish', frames, 'lost');
     };
     return { publish, close };
