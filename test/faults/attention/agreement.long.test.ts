@@ -24,7 +24,7 @@ const FIRST_KEY = 9300;
 /** The person who shares a direct conversation with the reader, and who creates the rooms. */
 const PARTNER = 1;
 
-/** NICK stands for the reader's nick. */
+/** Sample message texts for each kind of content. "NICK" is replaced by the nick of the person under test. */
 const TEXTS: Record<Content, readonly string[]> = {
   plain: ['hello'],
   decoy: ['it NICK rain', '`@NICK`', '> @NICK', 'https://example.org/@NICK', 'ops@NICK.org', 'deployment'],
@@ -65,7 +65,7 @@ const step = fc.record({
   content: fc.constantFrom(...(Object.keys(TEXTS) as Content[])),
   choice: fc.nat(59),
   on: fc.boolean(),
-  /** Whether to compare after this step. If not, the next one begins while the windows are still catching up. */
+  /** Whether to compare the clients with the model after this step. If not, the next step begins while they are still catching up. */
   compares: fc.boolean(),
 });
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
@@ -80,7 +80,7 @@ class Scenario {
   private readonly rooms = [false, false, true].map((isDirect) => new ModelRoom(isDirect, this.ignored));
   private readonly sessions: ChatSession[] = this.nicks.map((nick, at) => this.run.enter(nick, FIRST_KEY + at));
   private devices: Device[] = [];
-  /** Each text ends with the number of its step, which identifies its push. */
+  /** The number of the current step. It is appended to each posted text, so that a push can be traced to the step that caused it. */
   private steps = 0;
   private readonly pushes: number[] = [];
 
@@ -110,7 +110,7 @@ class Scenario {
     const device = pick(this.devices, Number(on));
     const exists = !model.isDirect || model.messages.length > 0;
     if (type === 'post') return this.post(step);
-    // Notification levels and ignored people are evaluated when a push is sent, so first let the sender handle the earlier messages.
+    // Notification levels and ignore lists apply when a push is sent. So before changing them, wait for the pushes of earlier messages.
     if (type === 'level' || type === 'ignore') await this.wait(1500);
     if (type === 'rename' && !model.isDirect) {
       this.roomNames[place] = `r${this.steps}x`;
@@ -125,7 +125,7 @@ class Scenario {
       if (!this.ignored.delete(by)) this.ignored.add(by);
       await this.send(READER, { type, nick: pick(this.nicks, by), on: this.ignored.has(by) });
     } else if (type === 'view-room') await this.view(device, place);
-    // A client does not know of replies by ignored people, so it is unspecified whether "Mark all read" covers them.
+    // Use "Mark all read" only while nobody is ignored. Clients do not see ignored people's replies, so its effect on them is unspecified.
     else if (type === 'read-all' && this.ignored.size === 0) {
       await this.compare();
       const listed = this.rooms.filter((_, at) => findRoom(device.model, this.nameOf(at)));
@@ -268,7 +268,7 @@ class Scenario {
     const isIdle = ({ model, client }: Device) => model.connection.state === 'online' && client.state.unconfirmed === 0;
     for (let tries = 0; tries < 50 && !(devices.every(isIdle) && isDeepStrictEqual(shown(), counts)); tries += 1)
       await this.wait(200);
-    // The clients must still be right after the responses that are in flight have arrived.
+    // Wait for responses that are still in flight, so that one which would overwrite a correct count with a stale one is noticed.
     await this.wait(300);
     const sidebar = await run.settled(reader.sendQuery({ type: 'sidebar', room: '' }));
     const inbox = await run.settled(reader.sendQuery({ type: 'inbox' }));
@@ -294,7 +294,7 @@ class Scenario {
   }
 
   private pushed(): readonly number[] {
-    // A push that only closes a notification has no text.
+    // Skip pushes without a text, which only dismiss an earlier notification.
     return [...new Set(this.run.pushed.filter(Boolean).map((text) => Number(text.split(' ').at(-1))))];
   }
 
@@ -363,7 +363,7 @@ const FAULTS: Record<string, readonly Partial<Step>[]> = {
 };
 
 test.each(Object.entries(FAULTS))(
-  'unread counts, inbox and pushes match a reference model in the scenario: %s',
+  'unread counts, inbox and pushes match the reference model in a fixed regression scenario (%s)',
   (_, steps) =>
     check(
       steps.map((one) => ({

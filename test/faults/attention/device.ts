@@ -17,7 +17,7 @@ import { afterChange } from '../../../src/ui/update';
 import { Host } from '../simulator/process';
 import type { PushRun } from '../simulator/push-run';
 
-/** The room that a window shows while the reader looks at nothing else. */
+/** The room that a client is switched to between steps. It is not under test, so showing it marks no tested message as read. */
 export const IDLE_ROOM = 'lobby';
 
 /** One terminal window or web app. A terminal runs the real reducer, and its screen is checked. For the web app, only its model is run. */
@@ -43,7 +43,7 @@ export class Device {
     return this.state.chat;
   }
 
-  /** Applies a change to the model, on a screen that has room for all loaded messages. */
+  /** Applies a user action or an event to the client's model, as if the screen were large enough to show all loaded messages. */
   act(change: (model: ChatModel) => Updated, cause?: ClientEvent): void {
     const { model: chat, effects } = andThen(change(this.model), (next) =>
       afterChange(this.model, next, ({ current }) => [1, lastLoggedEntry(current)?.index ?? 0], cause),

@@ -11,7 +11,7 @@ export type Content = 'plain' | 'decoy' | 'mention' | 'keyword' | 'channel';
 export interface Message {
   readonly index: number;
   readonly author: number;
-  /** The first message of its thread; undefined if it is no reply. */
+  /** The first message of the thread that this message belongs to; undefined if this message is not a reply. */
   readonly root: Message | undefined;
   readonly threadOnly: boolean;
   /** Whether the reader followed the thread when this reply was posted. */
@@ -22,7 +22,7 @@ export interface Message {
    */
   isForReader: boolean;
   isDeleted?: boolean;
-  /** Whether an edit made the message notify the reader, who has not read the room since. */
+  /** Whether an edit added a mention or keyword that notifies the reader, and the reader has not read this message since. */
   isLate?: boolean;
   /** Whether the reader has opened, answered, saved or reacted to the message while it was in their inbox. */
   isSettled?: boolean;
@@ -135,7 +135,7 @@ export class ModelRoom {
     this.unmark(root, index);
   }
 
-  /** What the reader must see: the sidebar's counts, the indexes of unread inbox messages, and the unread replies by thread. */
+  /** What the reader must see: the sidebar's counts, the unread inbox messages, the saved messages, and each thread's unread replies. */
   expected() {
     const all = this.messages.filter((message) => this.counts(message));
     const existing = this.messages.filter(({ isDeleted }) => !isDeleted);

@@ -9,7 +9,7 @@ import { type End, type Launch, RealCluster } from '../../support/harness/real-c
 import type { Network } from './network';
 import { PATIENCE_S, run, untilNone } from './tools';
 
-/** Small, so that snapshots are taken and sent all the time, although people post slowly. */
+/** A low snapshot threshold, so that servers often write and transfer snapshots although the simulated users post slowly. */
 const LIMITS = { snapshotBytes: 64 * 1024 };
 const WRONG_CLOCK = path.join(__dirname, 'wrong-clock.js');
 
@@ -17,7 +17,7 @@ function idOf(name: string): string {
   return name.replace(/^\D+/, '');
 }
 
-/** The servers whose disk was reverted, according to one problem line of `synod status`. */
+/** Extracts the names of the servers whose disk was reverted to an older copy from one problem line of `synod status`. */
 function revertedIn(problem: string): readonly string[] {
   return [...problem.matchAll(/the disk of server (\d+) was reverted/g)].map(([, id]) => `server-${id}`);
 }
@@ -30,7 +30,7 @@ export class Cluster extends RealCluster {
   gatewayUrl = '';
   /** The leader in the latest report of `synod status`. */
   leader = '';
-  /** The servers whose data folder was replaced by an older copy, as long as their report of the revert is unacknowledged. */
+  /** The servers whose data folder a fault has replaced by an older copy, until `synod acknowledge` has cleared the resulting warning. */
   readonly reverted = new Set<string>();
   private problems: readonly string[] = [];
   private gatewayStarts = 0;
@@ -100,7 +100,7 @@ export class Cluster extends RealCluster {
     this.watch();
   }
 
-  /** @returns a host and a port for a new process. The next port is free as well */
+  /** Allocates an IP address and two consecutive free ports for a new process. @returns the address and the first port */
   private async addHost(name: string): Promise<{ host: string; port: number }> {
     return { host: (await this.hosts?.network.add(name)) ?? '127.0.0.1', port: await this.freePair() };
   }
@@ -112,7 +112,7 @@ export class Cluster extends RealCluster {
       mkdirSync(this.diskOf(server));
       await run('mount', ['-t', 'tmpfs', '-o', `size=${this.hosts.diskBytes}`, server, this.diskOf(server)]);
       for (const folder of [data, this.dataOf(server)]) mkdirSync(folder, { recursive: true });
-      // Copy the folder first, because the mount would hide the permit that lets a server bootstrap the cluster.
+      // Copy the data folder's contents before mounting over it. It holds the permit file without which the cluster cannot be bootstrapped.
       await cp(this.dataOf(server), data, { recursive: true });
       await run('mount', ['--bind', data, this.dataOf(server)]);
     }
@@ -181,7 +181,7 @@ export class Cluster extends RealCluster {
     return this.dataDir(Number(idOf(server)));
   }
 
-  /** A folder on the same file system as the server's data. */
+  /** The mount point of the server's own small file system, which holds its data folder and which the `full-disk` fault fills. */
   diskOf(server: string): string {
     return path.join(this.folder, `${server}.disk`);
   }
@@ -211,7 +211,7 @@ export class Cluster extends RealCluster {
     });
   }
 
-  /** Waits until `synod status` finds no problem. Acknowledges reports of reverts that this run caused, but no other disk event. */
+  /** Waits until `synod status` reports no problem. Warnings about disks that this test has reverted are acknowledged, but no others. */
   async untilHealthy(): Promise<void> {
     await this.untilOnlyReverts();
     const reported = this.problems.flatMap(revertedIn);
@@ -221,7 +221,8 @@ export class Cluster extends RealCluster {
       await this.untilStatus(() => this.problems);
       for (const server of reported) this.reverted.delete(server);
     }
-    // No fault here damages data. So a server that repaired itself must have diverged from the others, which is a bug.
+    // A server creates the folder `damaged` when it discards data that it finds wrong. No chaos fault corrupts data, so that means that its
+    // state diverged from the other servers', which is a bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
     if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
   }
@@ -242,7 +243,7 @@ export class Cluster extends RealCluster {
   }
 
   private untilStatus(wrong: () => readonly string[]): Promise<void> {
-    // The next report may have been requested before this call, so wait for the one after it.
+    // The next status report may describe the cluster as it was before this call, so wait for the report after that.
     const fresh = this.reports + 2;
     return untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : wrong()));
   }

@@ -3,9 +3,9 @@ import type { History, HistoryEvent } from './history';
 import type { LockRequest } from './lockers';
 
 /**
- * Builds a history from a short notation, in which each step takes 10 ms.
- * @param steps `a1`: person a posts the message a1. `a1!`: it is acknowledged. `b:a1`: person b sees it
- * @param kept the room's final messages. A person who sees nothing in the steps sees these at the end
+ * Builds a history of posts from a short notation, in which each step takes 10 ms.
+ * @param steps a list such as `a1 a1! b:a1`, which means: person a posts the message a1, it is acknowledged, and person b sees it
+ * @param kept the messages that the room has at the end. Anybody who sees no message in `steps` is taken to see all of these
  */
 export function historyOf(steps: string, kept: string): History {
   const events = steps.split(' ').map((step): Omit<HistoryEvent, 'atMs'> => {
@@ -38,8 +38,8 @@ export const NOT_LINEARIZABLE = [
 ] as const;
 
 /**
- * A history longer than that of an hour's run, with two concurrent posts at a time.
- * @param swapped the index of a message that changes places with the next one in the room
+ * Builds a history with more posts than an hour-long chaos run makes, in which two posts at a time are concurrent.
+ * @param swapped if given, the message at this index changes places with the next one in the room's final order
  */
 export function longHistory(swapped?: number): History {
   const numbers = Array.from({ length: 30_000 }, (_, at) => at);

@@ -44,14 +44,15 @@ export const FAULTS: readonly Fault[] = [
   { name: 'wrong-clock', scope: 'server', happen: setClock },
   { name: 'kill-balancer', scope: 'balancer', happen: killBalancer },
   { name: 'stop-balancer', scope: 'balancer', happen: stop },
-  // Never combined with other faults: during an outage, an IRC client could not tell whether its last message will still commit.
+  // This fault is never combined with others. If the servers were unavailable too, a reconnecting IRC client could not tell whether its
+  // last message is lost or will still be committed, and so whether to resend it.
   { name: 'kill-gateway', scope: 'cluster', happen: ({ cluster }) => cluster.crashGateway() },
   { name: 'rolling-restart', scope: 'cluster', happen: restartAll },
   { name: 'replace-server', scope: 'cluster', happen: replaceServer },
   { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },
 ];
 
-/** Lets a fault last for a random time. The shortest is below an election timeout, and the longest above ZeroMQ's connection timeout. */
+/** Waits for the random duration of a fault, which ranges from less than an election timeout to more than ZeroMQ's connection timeout. */
 function last({ random, tell }: Scene): Promise<void> {
   const ms = randomInt(random, 200, 8000);
   tell(`for ${ms} ms`);
@@ -166,7 +167,7 @@ async function fillDisk(scene: Scene): Promise<void> {
   const { cluster, victim } = scene;
   const ballast = path.join(cluster.diskOf(victim), 'ballast');
   cluster.allow(victim, EXIT.disk);
-  // The disk is refilled repeatedly, because the server deletes files.
+  // Keep filling the disk, because the server frees space whenever it deletes old files.
   const filling = setInterval(() => fill(ballast), 100);
   await cluster.untilEnded(victim).finally(() => clearInterval(filling));
   await last(scene);
@@ -186,7 +187,7 @@ function wipe(scene: Scene): Promise<void> {
   return whileDead(scene, empty);
 }
 
-/** Replaces a server's data folder by an older copy: one made a few seconds ago, or the one from the last such fault. */
+/** Replaces a server's data folder by an older copy, which is either made now and aged a few seconds, or left from an earlier fault. */
 async function restore(scene: Scene): Promise<void> {
   const copy = path.join(scene.cluster.folder, `${scene.victim}.copy`);
   if (scene.random.next() < 0.5 || !existsSync(copy)) {

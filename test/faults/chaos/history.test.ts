@@ -1,7 +1,7 @@
 import { historyOf, NOT_LINEARIZABLE, RIGHT } from './examples';
 import { violationsOf } from './history';
 
-test.each(RIGHT)('the history checker accepts %s', (_, steps, kept) => {
+test.each(RIGHT)('the history checker finds no violation in a valid history with %s', (_, steps, kept) => {
   expect(violationsOf(historyOf(steps, kept))).toEqual([]);
 });
 
@@ -18,7 +18,7 @@ test.each<readonly [string, string, string]>([
   ['order', 'a1 b1 a1! c:a1 c:b1', 'a1'],
   ['order,real time', 'a1 c:a1 b1 b1! c:b1', 'b1 a1'],
 ])(
-  'the history checker reports "%s" for the steps %s (a1: post, a1!: ack, b:a1: b sees it) and the log %s',
+  'the history checker reports the violation "%s" for the events %s (a1: a posts, a1!: it is acknowledged, b:a1: b sees it) if the room ends up with %s',
   (kinds, steps, kept) => {
     const found = violationsOf(historyOf(steps, kept)).map((violation) => violation.split(':')[0]);
     expect([...new Set(found)].join()).toBe(kinds);

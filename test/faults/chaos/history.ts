@@ -22,7 +22,8 @@ export function toJsonLines(history: readonly object[]): string {
 }
 
 /**
- * Everybody who posts must have been in the room from its first message to its last.
+ * Checks a history for lost, duplicated, invented and reordered messages. It assumes that everybody who posts was in the room from its
+ * first message to its last.
  * @returns a sentence for each violation
  */
 export function violationsOf(history: History): string[] {

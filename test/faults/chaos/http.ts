@@ -9,7 +9,7 @@ import type { Cluster } from './cluster';
 /** The request timeout. It is shorter than most faults, so that a retry arrives while the first attempt still waits in the gateway. */
 const HANG_UP_MS = 1500;
 const RETRY_MS = 100;
-/** A reader disconnects after this many events, because faults alone would rarely make it resume. */
+/** A bot drops its event stream after this many events, to exercise resuming the stream more often than the faults alone would. */
 const EVENTS_IN_A_ROW = 97;
 
 export interface HttpResult {
@@ -61,7 +61,7 @@ export class HttpClient {
     this.authorization = `Bearer ${token}`;
   }
 
-  /** Sends a command, and retries it until the answer is final. */
+  /** Sends a command over HTTP, and retries it with the same idempotency key after a timeout, a network error, or the status 429 or 503. */
   async post(command: string, fields: object, key: string = randomUUID()): Promise<HttpResult> {
     const headers = { authorization: this.authorization, 'content-type': 'application/json', 'idempotency-key': key };
     for (; ; this.resends += 1) {

@@ -15,7 +15,7 @@ export interface LockRequest {
   readonly leaseMs: number;
   readonly callMs: number;
   readonly returnMs: number;
-  /** Except for `unlock`: the fencing number if the claim holds the lock, and 0 if it waits. */
+  /** The fencing number that the response gave if the bot holds the lock, and 0 if it is still queued. Not used for `unlock`. */
   readonly fence: number;
   /** For `renew` and `unlock`: the claim did not exist any more. For `try`: somebody else held the lock. */
   readonly isRefused: boolean;
@@ -24,7 +24,7 @@ export interface LockRequest {
 
 type Claim = Pick<LockRequest, 'who' | 'lock' | 'claim' | 'leaseMs'>;
 
-/** Short enough that some faults outlast each lease. */
+/** The lease durations that bots request. They are short, so that leases expire during the longer faults. */
 const LEASES_MS = [1000, 2000, 4000];
 const MAX_PAUSE_MS = 700;
 /**
@@ -33,7 +33,7 @@ const MAX_PAUSE_MS = 700;
  */
 const PLANS = ['vanish', 'release', 'withdraw', 'release', 'oversleep', 'try', 'release'] as const;
 type Plan = (typeof PLANS)[number];
-/** The programs switch locks this often, as Porcupine's memory is quadratic in the requests for one lock. */
+/** The bots move on to a new lock after this time, because the checker's memory grows quadratically with the requests for one lock. */
 const ONE_LOCK_MS = 300_000;
 
 export class Lockers {
@@ -42,7 +42,7 @@ export class Lockers {
   private readonly stopping = new AbortController();
   private claims = 0;
   private grants = 0;
-  /** How often a lock was granted again after its holder had gone silent. `deserted` has the abandoned locks that nobody has taken yet. */
+  /** How often a bot got a lock whose previous holder had abandoned it. `deserted` has the abandoned locks that nobody has taken yet. */
   private takeovers = 0;
   private readonly deserted = new Set<string>();
 
@@ -65,7 +65,10 @@ export class Lockers {
     await untilNone(() => Array.from(this.running, (who) => `${who} has no answer`));
   }
 
-  /** @throws Error if no abandoned lock was taken over, as such a history would be trivially linearizable */
+  /**
+   * Describes how the locks were used.
+   * @throws Error if no abandoned lock was ever taken over, because the run has then not tested the expiry of leases
+   */
   summary(): string {
     if (this.takeovers === 0) throw new Error('nobody got a lock whose holder had vanished');
     const gone = this.history.filter(({ type, isRefused }) => isRefused && type !== 'try').length;

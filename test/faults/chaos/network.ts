@@ -1,7 +1,7 @@
 /**
- * Gives each host its own network namespace, with this process's namespace as the router between them. Faults are injected in the router,
- * so a sender learns no more of them than in a real network. The clients run at the router. This changes system settings, so use it only in
- * a process that was started with `OWN_NAMESPACES`.
+ * Gives each host its own Linux network namespace, with this process's namespace as the router between them. Faults are injected in the
+ * router, so that a sender gets no local error and sees only what it would see in a real network. The chat clients run in the router's
+ * namespace. This module changes system settings, so use it only in a process that was started with `OWN_NAMESPACES`.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,10 +19,10 @@ export class Network {
   private constructor(private readonly badlink: string) {}
 
   static async create(badlink: string): Promise<Network> {
-    // Namespace names are kept in /run, and a parallel run uses the same names, so mount a private /run.
+    // Linux keeps the names of network namespaces in /run. Mount a private /run, so that concurrent chaos runs can use the same names.
     await run('mount', ['-t', 'tmpfs', 'run', '/run']);
     writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
-    // Turn off reverse path filtering, which would make a one-way cut work in both directions.
+    // Turn off reverse path filtering. With it, blocking one direction of a link would make the kernel drop the other direction too.
     for (const devices of ['all', 'default']) writeFileSync(`/proc/sys/net/ipv4/conf/${devices}/rp_filter`, '0');
     await ip(['link set lo up', `address add ${ROUTER} dev lo`]);
     return new Network(badlink);
@@ -52,7 +52,7 @@ export class Network {
     return addRules(this.between(from, to).map((packets) => `${packets} blackhole`));
   }
 
-  /** Sends all packets between a host and others through `badlink` with this option. */
+  /** Routes all packets between a host and the others through the `badlink` program, whose `option` sets a delay or a loss rate. */
   async degrade(host: string, others: readonly string[], option: string): Promise<Heal> {
     const table = 1000 + this.hosts.indexOf(host);
     const device = `bad${table}`;

@@ -12,7 +12,7 @@ import type { HistoryEvent } from './history';
 import type { Programs } from './http';
 import { untilNone } from './tools';
 
-/** Together they post about 17 times a second. The pauses are prime numbers, so that the posts keep interleaving differently. */
+/** The simulated users, who together post about 17 times a second. Their intervals are primes, so that the order of posts keeps varying. */
 const PEOPLE = [
   { nick: 'json1', enter: withJson, pauseMs: 293 },
   { nick: 'json2', enter: withJson, pauseMs: 331 },
@@ -26,7 +26,7 @@ const PEOPLE = [
 ];
 /** A person stops posting while this many posts are unacknowledged. */
 const MAX_WAITING = 16;
-/** Makes the posts of `--json` clients longer. A full disk is noticed only when a file grows, and snapshots need enough bytes. */
+/** Text that is appended to the posts of `--json` clients, so that the log grows fast enough to trigger snapshots and hit a full disk. */
 const PADDING = ' and so on'.repeat(36);
 const READ_LINES_MS = 250;
 /** One in this many HTTP posts is resent despite its response, as if the response had been lost. */
@@ -116,7 +116,7 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
   client.onEvent = (event) => {
     const { type, id, room, text, lost, doubled } = event;
     if (type === 'ack') person.ack(`${id}`);
-    // Whoever happens to be the first admin also gets health notices, which are direct messages.
+    // Record only messages in #lobby. The user who happens to be the first admin also gets health notices as direct messages.
     else if (type === 'message' && room === 'lobby') person.saw(`${text}`);
     else if (type === 'error' || type === 'discontinuity' || lost || doubled) person.fail(JSON.stringify(event));
   };
@@ -139,7 +139,7 @@ async function withIrc(person: Person, cluster: Cluster): Promise<Say> {
   const say = (text: string) => isConnected && client.send(`PRIVMSG #lobby :${text}`);
   const reconnect = async () => {
     isConnected = false;
-    // The kernel closes a killed process's sockets one by one, so its listener may still accept a connection, and then reset it.
+    // Reconnect only once the killed gateway has exited. Until then, its listening socket may still accept a connection and then reset it.
     await cluster.gatewayExit;
     await client.enter(gatewayPort);
     await client.does();
@@ -195,7 +195,7 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
   const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));
-  // Read the screen only when a frame is complete, which is when the cursor is restored. A partial frame could mix two messages.
+  // Read the screen only at the escape sequence that restores the cursor, which ends each redraw. A half-drawn line could mix two messages.
   window.terminal.parser.registerEscHandler({ final: '8' }, () => {
     const screen = window.text;
     for (const text of waiting) if (screen.includes(`  ${nick}: ${text}`)) person.ack(text);

@@ -22,7 +22,7 @@ export function shuffled<Item>(random: Random, items: readonly Item[]): Item[] {
   return items.flatMap(() => left.splice(randomInt(random, 0, left.length), 1));
 }
 
-/** Yields the candidate faults of each episode, endlessly. Every fault occurs alone once before any is repeated alone. */
+/** Yields the faults proposed for each episode, endlessly. Every kind of fault gets an episode to itself before any gets a second one. */
 export function* episodesOf<Fault extends { scope: Scope }>(
   random: Random,
   faults: readonly Fault[],
@@ -37,7 +37,7 @@ export function* episodesOf<Fault extends { scope: Scope }>(
   }
 }
 
-/** Assigns a victim to each candidate fault, as long as at most f of the 2f+1 servers and one balancer are hit. */
+/** Assigns a victim to each proposed fault. Drops the faults that would affect a majority of the servers, or a second balancer. */
 export function aim<Fault extends { scope: Scope }>(
   random: Random,
   candidates: readonly Fault[],

@@ -24,7 +24,7 @@ export interface RunSettings {
   readonly lacks: Lacks;
 }
 
-/** The faults of one episode start within this time, so that one fault can hit the recovery from another. */
+/** The faults of one episode start at random times within this period, so that one can strike while the cluster recovers from another. */
 const STAGGER_MS = 1500;
 const SHOWN_VIOLATIONS = 20;
 const LOCKERS = ['locker1', 'locker2', 'locker3'];
@@ -39,8 +39,8 @@ const failed = new Promise<never>((_, reject) => {
 });
 const lockers = new Lockers((why) => fail(why));
 
-// Standard input closes if main.ts was killed, and then this process group must end too. The first process of a PID namespace is immune to
-// its own SIGKILL, so it also calls exit.
+// If main.ts is killed, standard input closes, and this whole process group must end too. The `exit` call is needed when this is the first
+// process of a PID namespace, because such a process ignores a SIGKILL that it sends to itself.
 process.stdin.resume().once('end', () => {
   process.kill(0, 'SIGKILL');
   process.exit(EXIT.failure);
@@ -126,7 +126,7 @@ async function check(cluster: Cluster): Promise<void> {
   note(`synod verify: ${(await cluster.synod('verify')).split('\n').at(-1)}`);
 }
 
-/** A separate random stream, so that timing does not change what later faults draw. */
+/** Derives an independent random generator, so that the numbers that one fault draws do not depend on the timing of other faults. */
 function fork(random: Random): Random {
   return seededRandom(randomInt(random, 0, 2 ** 32));
 }

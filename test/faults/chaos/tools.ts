@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { findProgram } from '../../support/harness/browser';
 
-/** Options for `unshare`. A program that runs with them leaves no process, device or mount behind, however it ends. */
+/** The options with which `unshare` runs a program in private namespaces, so that it can leave no process, device or mount behind. */
 export const OWN_NAMESPACES = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
 
 /** A timeout that is generous enough for a busy machine. */
@@ -41,7 +41,7 @@ function failureOf(program: string, args: readonly string[]): string | undefined
 /** Runs a program. @returns its output @throws Error with its output, unless it exits with 0 */
 export async function run(program: string, args: readonly string[], input = ''): Promise<string> {
   const running = promisify(execFile)(program, args, { maxBuffer: Number.POSITIVE_INFINITY });
-  running.child.stdin?.on('error', () => {}).end(input); // If it does not read, its status says why.
+  running.child.stdin?.on('error', () => {}).end(input); // Ignore a broken pipe: the exit status reports the failure.
   const { stdout } = await running.catch((error) => {
     throw new Error(`${error.message}${error.stdout.slice(-2000)}`.trim());
   });

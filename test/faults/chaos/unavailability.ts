@@ -3,7 +3,7 @@ import { quantile } from '../../support/harness/figures';
 import type { History } from './history';
 
 export interface Unavailability {
-  /** The longest time in which posts waited and none was acknowledged. */
+  /** The longest period in which posts were pending but none was acknowledged, that is, the service was down for everybody. */
   readonly everybodyMs: number;
   /** The longest time that any post waited. */
   readonly somebodyMs: number;
@@ -13,7 +13,7 @@ export interface Episode extends Unavailability {
   readonly kind: string;
 }
 
-/** Measures the waits during one fault. `history` has the events from its start until all posts made during it are acknowledged. */
+/** Measures how long posts waited during one fault. `history` runs from the fault's start until all its posts are acknowledged. */
 export function unavailabilityIn(history: History): Unavailability {
   const startMs = history[0]?.atMs ?? 0;
   const posted = new Set(history.filter(({ type }) => type === 'post').map(({ text }) => text));

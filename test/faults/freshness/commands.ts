@@ -18,7 +18,7 @@ export interface Names {
 
 type Choices = Readonly<Record<string, readonly unknown[]>>;
 
-/** There are only a few names, so that a name that was given up is soon taken by somebody else. */
+/** The nicks and room names that commands may take. There are few, so that a name that was given up is soon reused by somebody else. */
 const NICKS = ['bea', 'cat', 'dan', 'rob'];
 const ROOMS = ['dev', 'ops', 'lab', 'hub'];
 
@@ -43,7 +43,7 @@ function usualChoices({ people, rooms }: Names): Choices {
   };
 }
 
-/** The values for fields whose meaning in this command differs from the usual one. */
+/** Overrides `usualChoices` for the commands in which a field needs other values, such as a new name instead of an existing one. */
 function specialChoices(type: string): Choices {
   if (/-bot\b/.test(type)) return { nick: ['helper'] };
   const special: Readonly<Record<string, Choices>> = {

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { DESCRIPTIONS } from './commands';
 import { INCIDENTS, Scene, type Step } from './scene';
 
-/** Regression cases. They are packed into a few sequences, because each sequence has to start a cluster. */
+/** Regression cases, as sequences of steps. Several cases share one sequence to save time, as each sequence starts its own cluster. */
 const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
   'its user ignored the partner of the conversation on screen': [
     ['look', 132580],

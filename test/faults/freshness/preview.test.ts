@@ -15,7 +15,7 @@ import { PushRun } from '../simulator/push-run';
 import { LIMITS, say } from './scene';
 import { Window } from './window';
 
-test('a search result opens a live preview of a room that the user is not in; the preview closes when left or forbidden, and posting joins the room', async () => {
+test('a search result in a room that the user has not joined opens a live preview, which closes if the user switches rooms or loses access; posting in it joins the room', async () => {
   const sim = new PushRun(1, { ...planOf(1, { servers: 1, kinds: [] }), balancers: 1 }, LIMITS);
   sim.cluster.checksRounds = false;
   const ann = sim.enter('ann', FIRST_ADMIN.number);
@@ -58,7 +58,7 @@ test('a search result opens a live preview of a room that the user is not in; th
     await open();
     await annDoes({ type: 'set-room-option', room: 'studio', option: 'invite-only', on: true });
     await until(() => !findRoom(bea.model, 'studio')?.preview);
-    // The room stays on screen as a placeholder, so that the user's next message cannot go to another room.
+    // The room stays on screen as an empty placeholder. If the client switched rooms, the user's next message could go to the wrong one.
     expect(bea.model.current).toMatchObject({ name: 'studio', isPlaceholder: true, entries: { length: 0 } });
     await annDoes({ type: 'set-room-option', room: 'studio', option: 'invite-only', on: false });
     await open();

@@ -19,18 +19,18 @@ import { inventCommand, pick } from './commands';
 import { listedRooms, shownOfChat, shownOfInbox, shownOfRoom, shownOfSearch } from './shown';
 import { Window } from './window';
 
-/** People by their first usernames. Ann is the admin, and Gus is a guest. The first three have a window. */
+/** The test's users, by their initial usernames. Ann is the admin, and Gus is a guest. Ann, Bea and Gus each keep a client open. */
 const PEOPLE = ['ann', 'bea', 'gus', 'cat', 'dan'] as const;
 type Person = (typeof PEOPLE)[number];
 
-/** Either a specific command with its sender, or a kind of command or disruption with the seed from which its details are drawn. */
+/** One step of a test: either a sender and an exact command, or the name of a command or disruption and a seed for its random details. */
 export type Step = readonly [Person, Command] | readonly [kind: string, seed: number];
 export const INCIDENTS = ['sleep', 'restart', 'failover', 'look', 'wait', 'reopen'];
 
 const DEFAULTS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
-/** Retention and erasure run often enough to happen within a sequence. */
+/** Server limits with short intervals, so that messages expire and are erased within the few seconds that a test simulates. */
 export const LIMITS = { ...DEFAULTS, server: { ...DEFAULTS.server, touchMs: 800, erasePauseMs: 1000 } };
-/** Longer than the time for which servers batch changes before they send them. */
+/** How long to wait for updates to reach the clients. It exceeds the time for which servers batch changes before sending them. */
 const SETTLE_MS = 1100;
 
 export const say = (room: string, text: string, reply = {}): Command => ({
@@ -44,7 +44,7 @@ export const say = (room: string, text: string, reply = {}): Command => ({
 const BEGINNING: readonly Step[] = [
   ...PEOPLE.flatMap((by) => ['dev', 'ops'].map((room): Step => [by, { type: 'join', room }])),
   ['ann', { type: 'join', room: 'lab' }],
-  // Bea's search finds these messages although Bea is not in their room. They fill more than one page of results.
+  // Messages for the search test, in a public room that the searching member has not joined. They fill more than one page of results.
   ...Array.from({ length: 24 }, (): Step => ['ann', say('lab', 'a question')]),
   ['ann', { type: 'make-guest', who: 'gus', until: 0 }],
   ['ann', { type: 'invite-person', nick: 'invitee', code: code('invitee') }],
@@ -66,7 +66,7 @@ const BEGINNING: readonly Step[] = [
   ['cat', { type: 'add-webhook', nick: 'monitor', room: 'dev', renew: false, code: code('monitor') }],
 ];
 
-/** Queries that only the client model subscribes to. shown.ts compares their results. */
+/** The queries to which the client model subscribes by itself. `dialogQueries` skips them, as shown.ts already compares their results. */
 const IN_MODEL = ['own-settings', 'branding', 'pins'];
 /** What a dialog can subscribe to: each public query that needs no arguments, or only a room or a username. */
 function dialogQueries(room: number): readonly QueryCall[] {
@@ -120,7 +120,7 @@ export class Scene {
 
   /**
    * Performs one step.
-   * @param tries how many senders and arguments to try for a kind of command
+   * @param tries for a random command, how many combinations of sender and arguments to try until one is accepted
    * @returns false if all attempts were refused
    */
   async take([what, detail]: Step, tries = 8): Promise<boolean> {
@@ -153,7 +153,7 @@ export class Scene {
     const { cluster } = this.run;
     if (incident === 'wait') await this.wait(SETTLE_MS);
     else if (incident === 'reopen') {
-      // When a person opens a session, the servers forget which rooms they have left.
+      // Reopen everybody's session. That makes the servers discard their record of the rooms that each person has left.
       for (const session of this.sessions) session.close();
       await this.run.settled(Promise.all(this.sessions.map(({ ended }) => ended)));
       this.sessions = this.sessions.map(({ nick }, at) => this.run.enter(nick, FIRST_ADMIN.number + at));
@@ -186,10 +186,10 @@ export class Scene {
     await this.wait(SETTLE_MS);
     const found: string[] = [];
     const windows = this.windows.filter(({ client }) => !client.state.ended);
-    // Compare subscriptions first. Opening a fresh session makes the servers recheck them all, which would hide a stale one.
+    // Compare the subscriptions before opening any new client. A new session makes the servers refresh all of them, hiding a stale one.
     for (const open of windows) {
       if ((await this.differencesInDialogs(open)).length === 0) continue;
-      // Retention may have deleted messages just now.
+      // The difference may be due to messages that have just expired, so wait for the update and compare again.
       await this.wait(2 * SETTLE_MS);
       found.push(...(await this.differencesInDialogs(open)));
     }
@@ -199,8 +199,8 @@ export class Scene {
         const [was = {}, is = {}] = await this.draw([open, fresh], shown);
         found.push(...differencesOf(was, is, `${open.model.nick}'s ${where}`));
       };
-      // An open window keeps showing a conversation with a newly ignored person, but a fresh one would not. So switch to another room
-      // first.
+      // If the user has just ignored the partner of the conversation on screen, the open client deliberately keeps showing it, whereas a
+      // new client would not list it. Switch to another room, so that the two can be compared.
       if (ignoresAllIn(open.model.settings.ignored, open.model.current.name)) {
         const other = listedRooms(open.model).find((room) => room !== open.model.current);
         if (other) open.show(other.name);
@@ -235,7 +235,7 @@ export class Scene {
     window.continueSearch();
   }
 
-  /** Compares a window's subscribed rows with the answers that its person's other session gets now. */
+  /** Compares the results that an open client holds for its subscriptions with fresh results of the same queries for the same user. */
   private async differencesInDialogs({ client, model, key }: Window): Promise<readonly string[]> {
     const session = this.sessions[key - FIRST_ADMIN.number] as ChatSession;
     const comparing = this.queries.map(async (call) => {

@@ -16,8 +16,8 @@ import { roomsBySection } from '../../../src/ui/settings';
 const SCREEN_MESSAGES = 30;
 
 /**
- * The rooms to compare. Left out are those that an open client keeps on purpose: a room from which the user was kicked, and a closed
- * conversation or a deleted room that is still on screen.
+ * The rooms to compare between a long-open client and a new one. It leaves out those that only the long-open client shows, by design: a
+ * room from which the user was kicked, and a closed conversation or a deleted room that is still on screen.
  */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
   const rooms = roomsBySection(model).filter((room) => !(room.isPlaceholder && room === model.current));
@@ -47,7 +47,7 @@ function shownCard({ profiles }: ChatModel, message: MessageEvent) {
   return [namedLabel(profiles, message.room), message.index, nameOf(profiles, message), shownText(message)];
 }
 
-/** What a search shows. Only the results at the log positions `hits` are compared, because an open search does not add later messages. */
+/** The search results on screen, limited to the log positions `hits`, because results that are already shown do not gain newer messages. */
 export function shownOfSearch(model: ChatModel, hits: readonly number[]) {
   const found = foundItems(model).filter(({ position }) => hits.includes(position));
   return Object.fromEntries(found.map((one) => [one.position, shownCard(model, one)]));

@@ -1,4 +1,6 @@
-/** A real client with the shared model, on the simulator's cluster. It has no focus, so looking at it marks nothing as read. */
+/**
+ * A real client on a simulated cluster, with the UI model that the terminal and the web app share. Being unfocused, it marks nothing read.
+ */
 
 import type { Client } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
@@ -15,7 +17,7 @@ import type { PushRun } from '../simulator/push-run';
 export class Window {
   readonly process: VirtualProcess;
   readonly client: Client;
-  /** The window's model. The effects that `opening` returns are not executed, because they would join a room and so change the chat. */
+  /** The client's UI state. The startup effects that `opening` returns are dropped, as they would join a room and so change the chat. */
   model: ChatModel = {
     ...opening({ nick: '', room: NO_ROOM, greeting: [] }, 0).model,
     focused: false,
@@ -59,7 +61,7 @@ export class Window {
     this.act(continueSearch);
   }
 
-  /** Skips a second of the model's time, so that no throttled query waits. */
+  /** Advances the model's clock by a second, so that it sends any query that it was holding back to limit its request rate. */
   tick(): void {
     this.skippedMs += 1000;
     if (!this.client.state.ended) this.act(noEffects);

@@ -17,7 +17,7 @@ import { LIMITS, ServerHarness, say } from '../../unit/server/harness';
 
 afterEach(() => jest.restoreAllMocks());
 
-/** Counts the map lookups and pattern tests in `work`. Jest's spies are unsuitable: they record each call, and use maps themselves. */
+/** Counts the map lookups and regular expression tests that `work` makes. Jest's spies cannot do this, as they use maps themselves. */
 function stepsOf(work: () => void): number {
   const { get, has } = Map.prototype;
   const { test } = RegExp.prototype;
@@ -94,7 +94,7 @@ describe('a server with the default rates', () => {
   const MAL = 1;
   const ANN = 2;
   const text = runOf('1', 8000);
-  /** How many such texts one person's burst budget covers. The last one may overdraw the budget. */
+  /** How many copies of the long `text` a server parses before the sender's budget is used up. The last copy may overdraw the budget. */
   const AFFORDED = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));
 
   function setUp() {

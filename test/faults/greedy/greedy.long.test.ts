@@ -1,4 +1,4 @@
-/** Tests the state machine's limits against abusive members, anonymous users and admins. Each burst that they send lands in one round. */
+/** Tests that the state machine's limits hold against abusive members, anonymous users and admins, who send many commands per round. */
 
 import fc from 'fast-check';
 import { type Command, type Entry, GroupCommand } from '../../../src/chat/api/commands';
@@ -34,9 +34,9 @@ const SMALL: ChatLimits = {
   outcomesPerPerson: 48,
   roundWork: 4096,
 };
-/** The most work that one command or new session can cause: an event in each room and conversation of a person. */
+/** The most work (in bytes) that one command or new session can cause, which is an event in every room and conversation of a person. */
 const COMMAND_WORK = 8192;
-/** The extra work that a monitor's report is charged for storing each of its alerts. */
+/** The additional work (in bytes) that the state machine counts for each alert in an `alert` command. */
 const ALERT_WORK = 64;
 const PAUSES_MS = [0, 0, 0, 0, 500, 70_000, 11 * 60_000, 15 * 86_400_000];
 const DEVICES = [1, 2, 3, 4, 5].map((number) => keyFor(id(0x100 + number)));
@@ -92,7 +92,7 @@ class Crowd {
       ...this.codes,
       ...commands.flatMap((one) => ('code' in one && one.code.length < 100 ? [one.code] : [])),
     ];
-    // The client never confirms outcomes, so the state has to keep as many as possible.
+    // The simulated client never confirms that it has received its commands' outcomes, so the state must keep as many as its limit allows.
     return groupOf(session, (state.sessions.get(session)?.lastSeq ?? 0) + 1, Number.POSITIVE_INFINITY, commands);
   }
 
@@ -158,7 +158,7 @@ test('whatever abusive members send, log rounds and state stay within their limi
 });
 
 test('after one member has exhausted all their quotas, others can still post, create a room and invite', () => {
-  // The limit on accounts leaves room for Alice, Bob, Bob's three invitees and twelve bot names, and Carol.
+  // The limit of 18 accounts is just enough for the two members, the abuser's 3 invitees and 12 bots, and the final invitation.
   const world = World.withTwo({ ...SMALL, people: 18, rooms: 50 });
   const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, maxBytes: 2000, others: () => ['alice'] });
   let session = BOB;

@@ -27,10 +27,10 @@ const MAX_MB = 300;
 /** The test fails if a calm member has to wait longer than this. */
 const MAX_WAIT_MS = 10_000;
 const POST_MS = 250;
-/** Each calm member creates a room and an invitation once per this many posts. */
+/** Each ordinary ("calm") member also creates a room and an invitation once per this many posts. */
 const SHARE_EVERY = 40;
 const BURST_MS = 20;
-/** How long the calm members post alone at first, to measure their normal latency. */
+/** How long the ordinary members post before the abusive one starts, to measure their normal latency. */
 const ALONE_MS = 15_000;
 /** The factor by which the median latency of a post may exceed the normal one. */
 const MAX_SLOWDOWN = 2;
@@ -64,7 +64,7 @@ async function run(): Promise<void> {
   }, POST_MS);
   await sleep(ALONE_MS);
   const usualMs = quantilesOf(calm.flatMap((one) => one.waitsMs.splice(0)))[0];
-  // The greedy member runs in a low-priority process. It stands for another machine, so its own work must not delay the calm members.
+  // Run the abusive member at low priority. A real one would use another machine, so its own CPU use must not slow the other members.
   const greedy = fork(__filename, ['--member', cluster.config, ...options]);
   setPriority(greedy.pid as number, constants.priority.PRIORITY_LOW);
   try {

@@ -20,17 +20,17 @@ import { person } from '../../support/people';
 const KEPT_NICKS = 100;
 /** The room in which the greedy member's bots start. */
 const HOME = 'greed';
-/** The number of the first test key for the accounts that the greedy member creates. */
+/** The accounts that the abusive member creates get test keys with consecutive numbers, counted up from this one. */
 const FIRST_ACCOUNT = 20_000;
 /** The probability that a session replaces its subscriptions each time that it acts. */
 const RESUBSCRIBING = 0.2;
 const CALM_FILE_BYTES = 2000;
-/** The suffix of the ID of a calm member's post that has an idempotency key. */
+/** The suffix that marks the command ID of a post with an idempotency key, so that its acknowledgement can be recognized. */
 const KEYED = ' keyed';
 
 /** Counters that a greedy member shares with its bots and invitees. */
 class Tally {
-  /** Commands that got an outcome. */
+  /** How many commands were acknowledged, and how many errors were received. */
   applied = 0;
   refused = 0;
   /** How many accounts were requested, and how many were created. */
@@ -68,7 +68,7 @@ export interface Appetite {
 
 export class GreedyMember {
   private readonly accounts: GreedyMember[] = [];
-  /** The settings of the accounts that this member has requested, by command ID; undefined until it first acts. */
+  /** The client settings for each bot or invitee that this member has asked for, by command ID; undefined until the first `act`. */
   private wanted: Map<string, Seat> | undefined;
   private readonly clients: Client[];
   private readonly greed: Greed;
@@ -130,8 +130,8 @@ export class GreedyMember {
             : [],
         ),
       );
-      // If the burst has a command that ends the session, close the client instead of posting that command. Otherwise the client would
-      // resend it in every new session, and never do anything else.
+      // Do not post a command that ends the session, but close the client instead. A posted one would never be confirmed, so the client
+      // would resend it in every new session and do nothing else.
       const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
       for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
       if (end >= 0) client.close();
@@ -219,7 +219,7 @@ export class CalmMember {
   readonly waitsMs: number[] = [];
   private readonly client: Client;
   private sent = 0;
-  /** The position of the post with its idempotency key, once that is confirmed. */
+  /** The log position of this member's post with an idempotency key. Every repeat of that post must be confirmed at the same position. */
   private keyedPosition: number | undefined;
 
   /** `onRefused` is called with a description whenever one of this member's commands is refused. */
@@ -248,7 +248,9 @@ export class CalmMember {
     this.post({ type: 'say', room, text: `line ${this.sent} of ${this.seat.nick}`, kind: 'message' });
   }
 
-  /** Makes a room, posts there, invites a new person, sends a file, and repeats its one post with an idempotency key. */
+  /**
+   * Uses each resource that an abuser might exhaust: creates a room, posts, invites, uploads, and repeats a post with an idempotency key.
+   */
   takeShare(): void {
     const name = `${this.seat.nick}-${this.sent}`;
     this.post({ type: 'join', room: name });

@@ -16,16 +16,19 @@ const MAL = 2;
 const CAT = 3;
 const HALL = 'announcements';
 const MEMBERS = 100;
-/** A sixteenth of the usual budget, which keeps the tests quick. */
+/** A sixteenth of the default per-person query budget, so that the tests exhaust it quickly. */
 const SMALL_BUDGET = { answerBytesPerSec: 1024 * 1024, answerBytesAtOnce: 128 * 1024 };
-/** The most profile rows per second under the small budget. The usual budget allows 12,800, which take about a tenth of a second. */
+/**
+ * The most profile rows per second that a server may build for one person under `SMALL_BUDGET`. The default budget allows 12,800 rows per
+ * second, which take about a tenth of a second to build.
+ */
 const ROWS_PER_SECOND = 800;
 
 const lettersOf = (number: number, alphabet = 'abcdefghjk') =>
   `${number}`.replace(/\d/g, (digit) => alphabet[Number(digit)] as string);
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 
-/** A server with three people in the room "hall": the admin Ann, the abusive member Mal, and the ordinary member Cat. */
+/** A server with three people in one room: the admin Ann, the abusive member Mal, and the ordinary member Cat. */
 class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
   private readonly digests = new Map<string, number>();
@@ -57,15 +60,13 @@ class Scene extends ServerHarness {
     const nicks = times(count, nickOf);
     this.does(
       ANN,
-      ...nicks.map(
-        (nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${lettersOf(at)}`) }),
-      ),
+      ...nicks.map((nick, at): Command => ({ type: 'invite-person', nick, code: code(`link${lettersOf(at)}`) })),
     );
     for (const room of rooms)
       this.does(ANN, { type: 'join', room }, ...nicks.map((nick): Command => ({ type: 'add-to-room', room, nick })));
   }
 
-  /** Repeats the request until the server has taken all subscriptions. */
+  /** Subscribes to the queries. The server may handle only some of them per request, so the request is repeated until all are done. */
   subscribe(who: number, calls: readonly QueryCall[]): void {
     do {
       const subscriptions = calls.map((call) => ({ call, digest: this.digests.get(who + keyOfCall(call)) ?? 0 }));
@@ -84,7 +85,7 @@ class Scene extends ServerHarness {
     while (!this.told.slice(from).some(({ message }) => 'id' in message && message.id === id)) this.pass(10);
   }
 
-  /** How often per second `act` can be done once the burst budget is used up. */
+  /** Measures how many times per second the server lets `act` run, after the initial burst allowance has been used up. */
   rateOf(act: () => void): number {
     const during = (ms: number) => {
       let count = 0;
@@ -96,7 +97,7 @@ class Scene extends ServerHarness {
     return (1000 * during(1000)) / (this.nowMs - startMs);
   }
 
-  /** How many rows of profiles the server builds per second while Ann changes a setting again and again. */
+  /** Measures how many profile rows per second the server builds to recheck subscriptions, while the admin keeps changing a setting. */
   rowsPerSecond(): number {
     const answers = jest.spyOn(QUERIES.get('profiles') as { answer(...args: never[]): unknown }, 'answer');
     const startMs = this.nowMs;
@@ -147,17 +148,12 @@ test.each<[string, (scene: Scene) => readonly number[]]>([
     (scene) =>
       times(4, (at) => {
         scene.assign(10 + at);
-        scene.open(
-          10 + at,
-          10 + at,
-          `anon${lettersOf(at)}`,
-          at % 2 === 0 ? { anonymous: true } : { visit: 'reading' },
-        );
+        scene.open(10 + at, 10 + at, `anon${lettersOf(at)}`, at % 2 === 0 ? { anonymous: true } : { visit: 'reading' });
         return 10 + at;
       }),
   ],
 ])(
-  "rechecking subscriptions whose results have not changed stays within one person's query budget, for %s",
+  "the server's work to recheck unchanged subscriptions is limited by a single query budget if they belong to %s",
   (_, enter) => {
     const scene = new Scene(SMALL_BUDGET);
     scene.fill([HALL]);
@@ -179,8 +175,8 @@ test("a member who subscribes to the member lists of many large rooms does not d
     MAL,
     rooms.flatMap((room) => spellings.map((capped) => queryOf('names', { room, capped }))),
   );
-  // Changes to the results of these two queries are noticed only by the server's periodic recheck of all subscriptions. The abusive member
-  // subscribes to the second query too.
+  // Measure two queries whose changes the server finds only by periodically rechecking all subscriptions, which the abusive member could
+  // slow down. The abusive member also subscribes to the second of them.
   const calls = [queryOf('settings', { room: HALL }), queryOf('names', { room: 'room15', capped: true })];
   scene.subscribe(CAT, calls);
   const delays = calls.map(({ what }, at) => {
@@ -199,7 +195,7 @@ test("a member who subscribes to the member lists of many large rooms does not d
     while (!updates().some(({ call }) => call.what === what)) scene.pass(10);
     return scene.nowMs - startMs;
   });
-  // Updates are sent in batches, ten times a second.
+  // The server sends subscription updates every 100 ms, so this allows for one such interval and no further delay.
   expect(Math.max(...delays)).toBeLessThanOrEqual(110);
 });
 
@@ -224,7 +220,7 @@ test.each<[string, object, (scene: Scene) => void]>([
     },
   ],
 ])(
-  "a query for %s is charged to the sender's budget by the work that it causes, although its result is small",
+  'an expensive query with a small result is rate-limited by the work that it causes (a query for %s)',
   (_, request, grow) => {
     const scene = new Scene(SMALL_BUDGET);
     const before = scene.rateOf(() => scene.ask(MAL, request));

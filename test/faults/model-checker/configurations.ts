@@ -1,4 +1,4 @@
-/** What `npm run model-check` runs. Each bound and flaw is a macro of paxos.pml: `newBallots` is NEW_BALLOTS. */
+/** The configurations that `npm run model-check` runs. Each setting becomes a macro of paxos.pml: `newBallots` becomes NEW_BALLOTS. */
 
 export const DEFAULT_BOUNDS = {
   /**
@@ -12,13 +12,15 @@ export const DEFAULT_BOUNDS = {
   restarts: 0,
   wipes: 0,
   rollbacks: 0,
-  /** How often a server restarts without one of its committed rounds. */
+  /** How many times a server may restart with a damaged journal, which has lost one committed round. */
   damages: 0,
   /** A bit mask of the servers that may lose their disks. Server 1 is the lowest bit. */
   faulty: 0,
   /** A bit mask of the servers whose journals may be damaged. */
   damaged: 0b1111,
-  /** A bit mask of the servers that may take ballot 1. Of several interchangeable servers, only one needs to be included. */
+  /**
+   * A bit mask of the servers that may stand in the first election. To save states, it omits servers that are symmetric to a listed one.
+   */
   firstCandidates: 0b011,
   /** If 1, one reply at a time may be delayed. */
   late: 0,
@@ -26,14 +28,16 @@ export const DEFAULT_BOUNDS = {
   outliving: 0,
   /** If 1, the initial members propose nothing but the membership change. */
   onlyChange: 0,
-  /** No disk is lost before this many votes. Random runs would otherwise use up their faults at once. */
+  /**
+   * Disks are wiped or rolled back only after this many votes. Random runs would otherwise spend all their faults before anything happens.
+   */
   votesBeforeLoss: 0,
   /** If 1, two kinds of steps that make up most of the states are left out. See PRUNED at the top of paxos.pml. */
   pruned: 1,
 };
 export type Bounds = Partial<typeof DEFAULT_BOUNDS>;
 
-/** A situation that a search must reach, so that it cannot pass just because nothing happens. The end of paxos.pml defines them. */
+/** A situation that a search must reach at least once, to prove that the model is not trivially safe. The end of paxos.pml defines them. */
 type Witness = 'adopted' | 'gap' | 'recovered' | 'outdated' | 'trusted' | 'joined' | 'repaired' | 'two-faulty';
 
 export interface Search {
@@ -75,7 +79,7 @@ export const SEARCHES: Readonly<Record<string, Search>> = {
   'change-damage': { bounds: { ...CHANGE, damages: 1 }, witnesses: ['joined', 'repaired'] },
 };
 
-/** The mutants of test/faults/simulator/mutants.ts that paxos.pml also models. Each must break agreement under the allowed faults. */
+/** The planted bugs (simulator/mutants.ts) that paxos.pml also models, each with bounds in which it must make servers disagree. */
 export const PLANTED_BUGS: Readonly<Record<string, Bounds>> = {
   'accepts-below-its-promise': {},
   'crash-vector-ignored': WIPE,
@@ -87,7 +91,7 @@ export const PLANTED_BUGS: Readonly<Record<string, Bounds>> = {
   'votes-with-gaps': { damages: 1 },
 };
 
-/** Faults that the safety rules exclude. Each must break agreement without any bug. The first is the case of ADR 15. */
+/** Faults that the safety guarantee excludes. Each must make servers disagree even without a planted bug. ADR 15 describes the first. */
 export const EXCEPTIONS: Readonly<Record<string, Bounds>> = {
   'unrecorded-vote': ROLLBACK,
   'silent-peer': ROLLBACK,

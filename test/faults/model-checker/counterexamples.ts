@@ -9,7 +9,10 @@ export function pathOf(flaw: string): string {
   return join(__dirname, '../../unit/paxos/scenarios/counterexamples', `${flaw}.txt`);
 }
 
-/** Asserts that the real code follows the run step by step and breaks agreement, and that the flaw is the cause. */
+/**
+ * Replays a counterexample, and asserts that the real replicas match the model at each step and end up disagreeing. For a planted bug, it
+ * also asserts that they agree without that bug.
+ */
 export function checkCounterexample(flaw: string, scenario: string): void {
   const unchanged = replay(scenario);
   if (flaw in EXCEPTIONS) return assert.deepEqual(unchanged, { agrees: false, isAllowed: false, differences: [] });
@@ -19,7 +22,7 @@ export function checkCounterexample(flaw: string, scenario: string): void {
   assert.deepEqual(planted, { agrees: false, isAllowed: true });
 }
 
-/** A mutant is planted when the source is loaded, so it needs a process of its own. */
+/** Replays a scenario with a planted bug. That needs a child process, because bugs are planted while the source files are loaded. */
 function replayWith(mutant: string, scenario: string): Outcome {
   const script = "JSON.stringify(require('./replay').replay(fs.readFileSync(0, 'utf8')))";
   const env = { ...process.env, SYNOD_MUTANT: mutant };

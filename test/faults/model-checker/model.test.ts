@@ -33,7 +33,7 @@ test.each([
   ['a restart before a rolled-back server votes again', '1 save\n1 rollback\n2 restart'],
   ['a rollback while another member is starting', '1 save\n2 restart\n1 rollback'],
   ['a silent peer after a rollback during an election', '1 save\n2 stand 1\n1 rollback\n1 timeout'],
-])('the safety guarantee does not cover %s', (_, steps) => {
+])('the replay marks a run as outside the safety guarantee once it has %s', (_, steps) => {
   expect(replay(`ballots 2 0\n${steps.replace(/\n.*$/, '')}`).isAllowed).toBe(true);
   expect(replay(`ballots 2 0\n${steps}`).isAllowed).toBe(false);
 });

@@ -1,35 +1,44 @@
 /*
- * src/paxos for the model checker Spin: Multi-Paxos on three members, with restarts, wiped disks (ADR 3), rolled-back disks
- * (ADR 15), damaged journals (ADR 72) and a change of members (ADR 25). The property is agreement, asserted in commitOne. Start
- * reading at `Replica`, near the end. configurations.ts sets the bounds and planted bugs. Each step prints a line that replay.ts
- * runs on the real code.
+ * A model of src/paxos for the model checker Spin: Multi-Paxos on three servers, with restarts, wiped disks (ADR 3), disks rolled back
+ * to an older copy (ADR 15), damaged journals (ADR 72) and a membership change (ADR 25). The checked property is agreement: no two
+ * servers commit different values in one round. It is asserted in commitOne. Start reading at `Replica`, near the end. configurations.ts
+ * sets the bounds and the planted bugs. Each step prints a line, which replay.ts can replay on the real code.
  *
- * Abstractions, and why they hide no violation:
- * - Broadcasts and requests stay in the network for ever, and arrive at any time, often or never, also at a later process.
- * - A process ID is one bit in a reply: whether its requester has ended. The code only compares the ID with its own.
- * - There are no clocks, pre-votes or check-quorum. They only keep a server from standing, leading or accepting.
- * - Ballots are 1, 2, ..., and belong to the first server that takes them. The code only compares ballots, so any run can be
- *   renumbered like this. It also makes servers interchangeable: it does not matter which one is FAULTY.
- * - A new value is the number of its ballot, so rival values always differ. A log holds only ballots, since a ballot has one
- *   value for each round (asserted in proposeNext).
- * - Messages are split by round, and an Accept's `committed` is a Heartbeat. The parts may still arrive in a row.
- * - A reply is one page, so it fits any request of its incarnation. Where the code ignores one, the model can lose it.
- * - A learner has no tally, and takes two votes at once. A tally holds only votes that were sent and are not stale, and those
- *   can arrive again. A candidate needs none: of three members, its own promise and one more are a majority.
- * - A refused Prepare gets no reply. That could only end a candidacy, or pass on a vector as a RecoverReply does.
- * - An incarnation does not repeat a vote. The first is still in the network, and counts whenever the second would.
- * - Vote summaries are kept only of FAULTY servers. Any other server remembers all that a peer can have recorded.
- * - The values behind a gap stay in the log. Only a voter or an outdated server reads them, and neither has gaps.
+ * Terms: a server takes a new, higher "incarnation" number whenever it has lost data. Its "crash vector" holds the latest incarnation
+ * that it knows of each server. Its "vote summary" of a peer is the highest ballot and the vote count that it has seen from that peer,
+ * by which the peer can detect that its own disk was rolled back. A "generation" is the period between two membership changes.
  *
- * With OUTLIVING, replies reach later processes too: the delayed one, and at any time those that a server's first process got.
+ * The model simplifies the code in these ways, none of which can hide a violation:
+ * - Broadcasts and requests stay in the network for ever. They may arrive at any time, repeatedly or never, and also after a restart.
+ * - Instead of a process ID, a reply has one bit that says whether the requester has restarted since. That suffices, because the code
+ *   only compares the ID with its own.
+ * - There are no clocks, pre-votes or check-quorum. They can only keep a server from standing for election, leading or accepting.
+ * - Ballots are numbered 1, 2, ..., and each belongs to the first server that takes it. The code only compares ballots, so any run can
+ *   be renumbered like this. It also makes the servers interchangeable, so it does not matter which one is FAULTY.
+ * - A newly proposed value is the number of its ballot, so competing values always differ. A log stores only ballots, because a ballot
+ *   has only one value for each round (asserted in proposeNext).
+ * - A message about several rounds is split into one for each round, and the `committed` field of an Accept becomes a separate
+ *   Heartbeat. The parts may still arrive one right after the other, which has the effect of the whole message.
+ * - A reply is never split into pages, so it matches any request of the same incarnation. Where the code would ignore a reply, the
+ *   model can lose it instead.
+ * - A learner does not collect votes, but receives a majority (two) in one step. The votes that the code would have collected were all
+ *   sent and are not stale, so they can arrive again together. A candidate collects nothing either: its own promise and one more suffice.
+ * - A refused Prepare gets no reply. Such a reply could only end a candidacy, or pass on a crash vector, which a RecoverReply does too.
+ * - A server does not repeat a vote within one incarnation. The first copy is still in the network, and counts whenever a repeat would.
+ * - Vote summaries are kept only about FAULTY servers. Any other server never forgets a vote, so a summary could tell it nothing.
+ * - When damage leaves a gap in a log, the later values stay in the log. They are read only in the states `voter` and `outdated`, in
+ *   which a server has no gaps.
  *
- * PRUNED is a bound, not an abstraction. It leaves out two kinds of steps, which make up most of the states:
- * - committing the last round's chosen value a second time (committing another value stays possible), and so damage to that round.
- *   This does not apply if DAMAGES have no other round to hit;
- * - the use of vote summaries while no rollback is left to detect, when they can only cause a needless recovery.
+ * With OUTLIVING, a reply can reach a server that has restarted since it sent the request. This applies to the one delayed reply, and
+ * to the replies that a server got when it first started, which may arrive again at any time.
  *
- * Left to the simulator: five or more members, a cluster's first start, pages, snapshots, progress, a late reply to a voter's
- * Recover, steps that a server takes while its previous write is unfinished, and which rounds a damaged frame held.
+ * Unlike the simplifications above, PRUNED restricts the search. It leaves out two kinds of steps, which account for most of the states:
+ * - Committing the last round's chosen value a second time, and therefore also damage to that round. Committing a different value
+ *   stays possible. These steps are kept if DAMAGES is set and there is only one round.
+ * - Using vote summaries when no rollback is left to detect, because they could then only cause a needless recovery.
+ *
+ * Only the simulator covers: five or more servers, bootstrapping a cluster, replies in pages, snapshots, liveness, a late reply to a
+ * voter's Recover, steps that a server takes while its previous write is unfinished, and working out which rounds a damaged frame held.
  */
 
 #if NEW_BALLOTS
@@ -50,7 +59,7 @@
 #define when(condition, action) if :: condition -> action :: else fi
 #define each(x, count) for (x : 0 .. (count) - 1)
 
-/* A crash vector has three bits for each server. */
+/* A crash vector is packed into one integer, with three bits for the incarnation number of each server. */
 #define at(vector, s) ((vector) >> 3 * (s) & 7)
 #define firstVector(generation) (1 | 1 << 3 | 1 << 3 * (2 + generation))
 #define digits(vector) at(vector, 0), at(vector, 1), at(vector, 2), at(vector, 3)
@@ -68,7 +77,7 @@ typedef Memory {
   bool hasTicket                        /* the change names this disk */
 }
 
-/* What ends with a server's process. */
+/* The in-memory state of a server, which is lost when it restarts. */
 typedef PeerReport { mtype standing; byte incarnation; byte known; byte promised }
 typedef Process {
   mtype role; byte next;                /* role 0: follower. The ballot of a candidate or leader is its promise */
@@ -89,7 +98,7 @@ hidden Memory discarded;
 chan backup = [1] of { Memory };
 #endif
 
-/* ---- The network: all that was ever sent (messages.ts) ---- */
+/* ---- The network, which keeps every message that was ever sent (messages.ts) ---- */
 
 byte prepares[LAST_BALLOT + 1] = NOBODY;   /* by ballot: its candidate */
 byte accepts[(LAST_BALLOT + 1) * ROUNDS];  /* by ballot and round: the value */
@@ -115,7 +124,7 @@ typedef Reply {
 chan late = [1] of { Reply };              /* with LATE, one reply at a time is delayed. Others arrive at once or never */
 byte lateTo = NOBODY;
 
-/* ---- What no server sees ---- */
+/* ---- Bookkeeping for the property and the faults, which no server reads ---- */
 
 byte chosen[ROUNDS];                       /* the first value that any server committed */
 byte restarts = RESTARTS, wipes = WIPES, rollbacks = ROLLBACKS, damages = DAMAGES;   /* how many are left */
@@ -123,7 +132,7 @@ byte lost = NOBODY, saved = NOBODY;        /* who lost data and does not vote ye
 bool isRolledBack, mustHearAll, isChangeProposed;
 byte lastVote[SERVERS];                    /* a recordOf */
 
-/* Variables of one step, 0 between steps: `me` acts, x and y are the step's choices, p is a server, and r a round. */
+/* Scratch variables, which are 0 between steps: `me` is the acting server, x and y are the step's choices, p is a server, r a round. */
 byte me, x, y, p, r, n, unsentVotes;
 int vote;
 bool mustWrite;
@@ -137,10 +146,10 @@ Reply reply;
 #define takesPart(s, g) (generation(s) == (g) && isMember(s, g))
 #define latestGeneration (chosen[0] == CHANGE)
 #define isTracked(s) (isFaulty(s) && (!PRUNED || rollbacks > 0 || isRolledBack && !process[s].becoming && memory[s].standing != outdated))
-/* What server s has recorded of the votes of t, as a number that grows with each of them. */
+/* How much server s knows of the votes of server t, packed into one number that grows with each vote of t that s learns of. */
 #define recordOf(s, t) (generation(s) << 7 | at(memory[s].vector, t) << 4 | memory[s].voteSummary.votes[t])
 
-/* ---- memory.ts. Without `mustWrite` a change is a hint, which a restart may lose ---- */
+/* ---- memory.ts. A change that does not set `mustWrite` is not written at once (a "hint"), so a restart may lose it ---- */
 
 inline promise(b) { when(b > M.promised, M.promised = b; P.role = 0; mustWrite = true) }   /* with stepDownIfDeposed */
 inline hold(b, round) { promise(b); M.log[round] = b; mustWrite = true }
@@ -341,13 +350,13 @@ inline onAnswer() {
 }
 inline persist() {
 #if RESTARTS
-  /* Nothing reads a disk after the last restart, so its content need not tell states apart. */
+  /* After the last allowed restart no disk is read again. Empty the disks then, so that their content does not multiply the states. */
   each(p, SERVERS) { when(len(disk[p]) > 0 && (restarts == 0 || p == me && mustWrite), disk[p]?discarded) }
   when(restarts > 0 && mustWrite, disk[me]!M);
 #endif
   mustWrite = false
 }
-/* Ends each step: writes, and then sends. */
+/* Ends each step: first writes the server's state to its disk, and then sends its messages. */
 inline finish() {
   persist();
   each(r, ROUNDS) {
@@ -404,12 +413,18 @@ inline newProcess() {
   P.hasTicket = false; unsentVotes = 0;
   start()
 }
-/* What server s replied to the Recover of t's first process. Before the initial state, the servers became voters in turn. */
+/*
+ * Builds the reply that server s gave to the Recover request of server t when t first started. The model assumes that the servers became
+ * voters in the order of their numbers, so s was already a voter if s < t.
+ */
 inline firstReply(s, t) {
   reply.type = RecoverReply; reply.from = s; reply.to = t; reply.vector = firstVector(0); reply.known = 1;
   reply.standing = (s < t -> voter : starting); reply.isForOtherProcess = true
 }
-/* The disk has the hints too, and loses one committed round. The fetched value may have a lower ballot than the lost one. */
+/*
+ * Restarts from a journal that has all of the server's state, including hints, except for one committed round. When the server fetches that
+ * round again, it may get the value with a lower ballot than the one that it lost.
+ */
 inline damage(round) {
   M.storedCommitted = max(M.committed, M.storedCommitted); M.log[round] = 0;
   when(round < M.committed, M.committed = round)
@@ -421,7 +436,7 @@ inline wipe() {
   each(p, SERVERS) { forgetVotes(p) }
 }
 
-/* ---- The steps of server `self`, whose memory is I. Guards also skip messages that would change nothing ---- */
+/* ---- The steps of server `self`, whose memory is called I. To save states, the guards skip messages that would change nothing ---- */
 
 /* `any8(x, may)` chooses any x below 8 for which may(x) holds. */
 #if LAST_BALLOT > 7 || (LAST_BALLOT + 1) * ROUNDS > 16 || INCARNATIONS > 7 || ROUNDS > 4
@@ -452,7 +467,7 @@ inline wipe() {
   && roundOf(v) == I.committed && ballotOf(v) == I.log[I.committed] && mayLearn(ballotOf(v)))
 #define hasHeartbeat (mayLearn(I.log[I.committed]) && isPeerBallot(I.log[I.committed]) && heartbeats[I.log[I.committed]] > I.committed)
 #define hasValues(b) (I.committed < ROUNDS && values[I.committed] >> b & 1)
-/* Voters send Recover as well, at each new connection. */
+/* The conditions for a Recover request. Not only recovering servers send one: voters do too, on each new connection. */
 #define knowsMore(s) (I.voteSummary.ballot[s] > memory[s].promised || I.voteSummary.votes[s] > memory[s].voteSummary.votes[s])
 #define mayDiffer(s) (memory[s].standing != voter || I.vector != memory[s].vector || knowsMore(s))
 #define mayAsk(s) (s < SERVERS && s != self && mayDiffer(s) && isMember(s, generation(self)) && isMember(self, generation(self)))
@@ -504,7 +519,7 @@ end:
       fi;
 written:
 #if RESTARTS
-      /* An Accept leaves before the leader's write, so the leader may crash between the two. */
+      /* A leader sends its Accept before it writes the value to its own disk, so it may crash between the two. */
       if
       :: unsentVotes && P.role == leader && mayRestart; d_step { printf(" unwritten"); restarts--; disk[me]?<M>; newProcess(); skip }
       :: true
@@ -530,7 +545,10 @@ done:
   od
 }
 
-/* A witness is printed when the search first reaches it, after all faults. A configuration fails without those that it names. */
+/*
+ * A witness is a situation that a search must reach, to show that the model is not trivially safe. Its name is printed the first time that
+ * it is reached with all faults used up. A configuration fails if one of the witnesses that it lists is never printed.
+ */
 #define witness(name, condition) :: d_step { restarts + wipes + rollbacks + damages == 0 && condition -> c_code { static int n; if (!n++) puts(name); } }
 #define hasLed(s) (process[s].role == leader && memory[s].committed == ROUNDS && memory[s].log[ROUNDS - 1] == LAST_BALLOT)
 #define hasRecovered(s) (hasLed(s) && memory[s].incarnation > 1)
@@ -543,7 +561,9 @@ init {
     each(me, SERVERS) {
       wipe();
       when(isMember(me, 0), M.standing = voter; M.incarnation = 1; M.vector = firstVector(0));
-      /* A server that later loses its ticket may issue another, until the change is proposed. */
+      /*
+       * Each future member starts with a ticket (its consent to the membership change). If a fault voids it, the server may issue another.
+       */
       when(NEW_BALLOTS && isMember(me, 1), M.hasTicket = true; P.hasTicket = true);
       mustWrite = true; persist()
     }

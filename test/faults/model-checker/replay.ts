@@ -1,18 +1,26 @@
 /**
- * Runs a scenario that paxos.pml printed on real replicas. After `ballots OLD NEW`, each line is `SERVER STEP => STATE`, where
- * STATE is what the model says of that server afterwards. A log entry is ROUND:BALLOT=VALUE; 98 is a Nop, and 99 the change.
+ * Replays a run of the Spin model (paxos.pml) on real Paxos replicas, and compares their state with the model's after each step.
  *
- *   stand BALLOT, propose VALUE, issueTicket, saveHints       it does that; `timeout`: it stops waiting for a peer at its start
- *   Prepare BALLOT, Recover FROM INCARNATION                  it gets that request
- *   reply, delay-reply, late-reply                            the latest reply arrives, or is delayed; the delayed one arrives
- *   first-reply FROM                                          the reply that its first process got at its start arrives again
- *   Accept, Heartbeat or Values BALLOT ROUND                  it gets that message
- *   Accepted FROM/BALLOT/ROUND/VECTOR/COUNT…                  it counts two votes, or only takes note of one
- *   damage ROUND, tick                                        it restarts without that committed round; it sees that no gap is left
- *   restart, wipe, save, rollback                             faults; `STEP unwritten`: it restarts before the step's write
+ * A scenario begins with `ballots OLD NEW`, the number of ballots before and after a membership change. Every other line has the form
+ * `SERVER STEP => STATE`, where STATE is that server's state in the model after the step. A log entry is written ROUND:BALLOT=VALUE. The
+ * value 98 stands for a no-op, and 99 for the membership change. In each step, the server:
  *
- * Messages are those that the replicas sent, split as in the model. Only what timers decide is made up here: pre-votes are
- * granted, and heartbeats and catch-up replies are read from the sender's state. A message that was never sent does not arrive.
+ *   stand BALLOT, propose VALUE               stands for election, or proposes a value
+ *   issueTicket, saveHints                    agrees to a membership change, or writes the state that it may otherwise lose in a restart
+ *   timeout                                   stops waiting for a silent peer during its startup
+ *   Prepare BALLOT, Recover FROM INCARNATION  receives that request
+ *   reply, delay-reply, late-reply            receives the latest reply, has it delayed, or receives the delayed one
+ *   first-reply FROM                          receives again the reply that it got when it first started
+ *   Accept, Heartbeat or Values BALLOT ROUND  receives that message
+ *   Accepted FROM/BALLOT/ROUND/VECTOR/COUNT…  counts two votes, or only reads the crash vector and vote count of a single vote
+ *   damage ROUND                              restarts with a journal that has lost this committed round
+ *   tick                                      notices that it has fetched all rounds that it had lost
+ *   restart, wipe, save, rollback             restarts, loses its disk, has its disk copied, or is rolled back to that copy
+ *   STEP unwritten                            takes the step, but restarts before the step's disk write
+ *
+ * The delivered messages are those that the real replicas sent, split by round as in the model. If the model delivers a message that no
+ * replica has sent, nothing arrives. Only messages that depend on timers are made up: pre-votes are always granted, and heartbeats and
+ * catch-up replies are built from the sender's state.
  */
 import { seededRandom } from '../../../src/lib/prng';
 import { type Ballot, floorOf, generationOf, NO_BALLOT } from '../../../src/paxos/ballot';
@@ -34,7 +42,7 @@ const OLD_MEMBERS = [1, 2, 3];
 const NEW_MEMBERS = [1, 2, 4];
 const NOP = '98';
 const CHANGE = '99';
-/** The clock stands still, and each command is a full batch, so a replica does nothing by itself. */
+/** The clock stands still, and batches are so small that each command is proposed at once. So a replica acts only when a step says so. */
 const NOW_MS = 0;
 const LIMITS = { ...DEFAULT_PAXOS_LIMITS, batchBytes: 1 };
 
@@ -66,7 +74,7 @@ class Server {
   backup = new Disk();
   ticket: Ticket | undefined;
   lastVote = { incarnation: 0, votes: 0 };
-  /** Set from a disk fault until the server votes in the latest generation. */
+  /** The kind of disk fault that the server has suffered. It is cleared once the server is a voter of the current membership again. */
   loss: 'wiped' | RollbackVerdict | undefined;
 
   constructor(readonly id: number) {}
@@ -94,7 +102,7 @@ class Run {
   private tickets = 0;
   private processes = 0;
 
-  /** `floor` is the model's ballot number that corresponds to `floorOf(1)`, where the ballots after a membership change begin. */
+  /** The model numbers its ballots consecutively. Those above `floor` stand for the real ballots after the membership change. */
   constructor(
     private readonly floor: number,
     hasChange: boolean,
@@ -233,7 +241,7 @@ class Run {
 
   // ---- Deliveries ---------------------------------------------------------------------------------------------------
 
-  /** Sets the server's counter so that it takes the model's ballot, and grants its pre-vote. */
+  /** Makes the server stand for election in the ballot that the model chose, by setting its ballot counter and granting its pre-vote. */
   private stand(server: Server, number: number): void {
     const { election, context } = server.replica;
     if (server.memory.standing !== 'voter') return;
@@ -246,14 +254,14 @@ class Run {
   }
 
   private deliverVotes(server: Server, names: readonly string[]): void {
-    // If no vote was sent under the full name, look it up without its last fields. A pruned model does not always keep the vote count, and
-    // without the planted bug the crash vector may differ.
+    // A vote's name is sender/ballot/round/crash vector/vote count. If no real vote matches all five fields, ignore the last one or two.
+    // The model does not always track the count, and the vector may differ when a counterexample is replayed without its planted bug.
     const find = (name: string) =>
       [5, 4, 3].map((fields) => this.network.get(name.split('/').slice(0, fields).join('/'))).find(Boolean);
     const votes = names.flatMap((name) => find(name) ?? []);
     for (const { from, message } of votes)
       this.deliver(server, { from, message: names.length > 1 ? message : { ...(message as Accepted), rounds: [] } });
-    // The model keeps no tally, so clear the real one: a vote that made no majority now must not complete one later.
+    // The model does not remember votes between steps. Make the real learner forget them too, or it could reach a majority earlier.
     server.replica.learner.onIncarnations(OLD_MEMBERS.map(() => Number.POSITIVE_INFINITY));
   }
 
@@ -268,7 +276,7 @@ class Run {
     if (!reply) return;
     const { from, message } = reply;
     if (message.type !== 'RecoverReply') return this.deliver(server, reply);
-    // The model has no paging. The code would ignore this reply if it had since asked for a later page, so adjust the reply to match.
+    // The model does not split replies into pages. Label this reply as the page that the replica last asked for, or it would be ignored.
     const request = this.network.get(`Recover ${server.id} ${from} ${message.incarnation}`)?.message as Recover;
     this.deliver(server, { from, message: { ...message, from: request.from } });
   }
@@ -285,7 +293,8 @@ class Run {
   // ---- Effects ------------------------------------------------------------------------------------------------------
 
   /**
-   * Collects the effects of a direct call to one of the replica's roles, by way of truncating the log at round 0, which changes nothing.
+   * Carries out the effects that a direct call into the replica's internals has left pending. The replica returns its pending effects from
+   * every public method, so this calls one that changes nothing: truncating the log at round 0.
    */
   private finish(server: Server): void {
     this.carry(server, server.replica.cut(0, NOW_MS));
@@ -364,7 +373,7 @@ function membersOf(generation: number): readonly number[] {
   return generation === 0 ? OLD_MEMBERS : NEW_MEMBERS;
 }
 
-/** A vector with one digit for each of the servers 1 to 4, counted from the start of its generation. */
+/** Formats a crash vector as the model prints it: one digit for each of the servers 1 to 4, counted from the last membership change. */
 function digitsOf(vector: CrashVector, generation: number): string {
   return [1, 2, 3, 4].map((id) => (vector[membersOf(generation).indexOf(id)] ?? 0) % floorOf(1).counter).join('');
 }

@@ -7,7 +7,7 @@ import { type Bounds, DEFAULT_BOUNDS, EXCEPTIONS, PLANTED_BUGS, type Search } fr
 
 const MODEL = 'paxos.pml';
 const MEMORY_MB = 11_000;
-/** Each state is stored whole: no bitstate hashing, hash compaction or partial-order reduction. */
+/** Flags for an exact search. They turn off every optimization that skips or merges states, such as partial-order reduction. */
 const COMPILER_FLAGS = ['-w', '-O1', '-DSAFETY', '-DNOREDUCE', '-DNOFAIR', `-DMEMLIM=${MEMORY_MB}`];
 /** The length of a random run, in statements of the model. */
 const WALK_STATEMENTS = 12_000;
@@ -25,9 +25,9 @@ export function search({ bounds, witnesses }: Search): number {
 }
 
 /**
- * Parses the verifier's output, which says "errors: 0" even if the search gave up.
+ * Parses the output of Spin's verifier. "errors: 0" alone proves nothing, because it is also printed when the search gave up early.
  * @returns the number of states
- * @throws unless the search was complete and found no error
+ * @throws unless the search was complete, found no error, and reached all `witnesses`
  */
 export function statesOf(output: string, witnesses: readonly string[]): number {
   const states = /(\S+) states, stored/.exec(output)?.[1];
@@ -75,7 +75,7 @@ function macrosOf(bounds: Bounds, switchedOn: readonly string[]): string[] {
   ].map(([name, value]) => `-D${name.replace(/-|(?=[A-Z])/g, '_').toUpperCase()}=${value}`);
 }
 
-/** Spin writes its files beside the model, so it gets a copy. */
+/** Runs programs in a temporary folder with a copy of the model, because Spin writes its generated files next to the model. */
 function inFolder<T>(use: (run: (program: string, ...args: string[]) => string) => T): T {
   const cwd = mkdtempSync(join(tmpdir(), 'synod-model-'));
   try {

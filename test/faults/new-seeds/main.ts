@@ -7,9 +7,9 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { EXIT } from '../../../src/lib/exit';
 import { type Finding, PARTS } from './parts';
 
-/** The simulator takes seeds of up to nine digits, and a search counts upwards from its first seed. */
+/** The highest starting seed. It leaves room to count upwards without exceeding the nine digits that the simulator accepts. */
 const MAX_SEED = 900_000_000;
-/** The length of a search is limited because the chaos run keeps its history in memory. */
+/** The longest allowed search. There is a limit because one stage, the chaos test, keeps all recorded events in memory. */
 const MAX_MINUTES = 1440;
 
 const flags = new Command('search')

@@ -39,7 +39,7 @@ export const PARTS: readonly Part[] = [
 
 const ROOT = path.resolve(__dirname, '../../..');
 const JEST = require.resolve('jest/bin/jest');
-/** Property tests try this multiple of the cases that they try in CI. */
+/** Property-based tests run this many times as many random cases here as they do in CI. */
 const TIMES = 4;
 /** The extra time that a chaos run needs to start, to recover from its last fault, and to check its history. */
 const CHAOS_EXTRA_MS = 45_000;
@@ -99,7 +99,7 @@ async function tests({ seed, signal }: Turn): Promise<readonly Finding[]> {
   const runSome = async () => {
     while (!signal.aborted && files.length > 0) {
       const file = files[begun % files.length] as string;
-      // The seeds of successive passes are far apart, because some tests use many consecutive seeds.
+      // Advance the seed by 10,000 for each pass over the test files. Some tests use many consecutive seeds, which must not overlap.
       const env = { SYNOD_SEED: `${seed + 10_000 * Math.floor(begun / files.length)}`, SYNOD_RUNS: `${TIMES}` };
       begun += 1;
       const args = ['--testTimeout', `${TIMES * 60_000}`, file];

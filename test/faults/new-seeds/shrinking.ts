@@ -4,7 +4,7 @@ import { runAlone, runSeeds } from '../simulator/pool';
 
 const MUTANT = 'proposes-beyond-phase-1';
 const MAX_SEEDS = 1000;
-/** A run with fewer faults may need most of them to fail, and so would hardly shrink. */
+/** The test needs a failing run with many faults. In a run with few, most may be necessary for the failure, so that it cannot shrink. */
 const MANY_FAULTS = 20;
 
 test('shrinking a failing run removes over half of its faults, and keeps the same violation', async () => {

@@ -443,11 +443,14 @@ describe('requests and responses that are too large', () => {
   test.each([
     ['too long', 'a'.repeat(66_000)],
     ['not valid Unicode', '\ud800'],
-  ])('a command whose list of rooms has a name that is %s is refused, and does not block later commands', async (_, room) => {
-    const { scene, bob } = await annAndBob();
-    expect(await scene.settled(bob.session.post(joinLink(room)))).toMatchObject({ code: 'bad-text' });
-    await scene.does(bob.session, say('dev', 'next'));
-  });
+  ])(
+    'a command whose list of rooms has a name that is %s is refused, and does not block later commands',
+    async (_, room) => {
+      const { scene, bob } = await annAndBob();
+      expect(await scene.settled(bob.session.post(joinLink(room)))).toMatchObject({ code: 'bad-text' });
+      await scene.does(bob.session, say('dev', 'next'));
+    },
+  );
 
   test('whatever clients send, the gateway forwards no oversized frame to the balancer, and each error names the refused request', async () => {
     const { scene, bob } = await annAndBob();

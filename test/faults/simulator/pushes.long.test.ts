@@ -15,35 +15,38 @@ const READERS = ['stuck', 'ann', 'bob', 'cy'];
 const MESSAGES = 8;
 const SEEDS = Array.from({ length: Number(process.env.PUSH_SEEDS ?? 3) }, (_, at) => at + 1);
 
-test.each(SEEDS)('under faults, all pushes arrive, even though the push service of one other recipient hangs (seed %d)', async (seed) => {
-  const run = new PushRun(seed);
-  const { cluster, plan, pushed } = run;
-  for (const place of [0, 1]) run.startGateway(place);
-  const writer = run.enter('writer', WRITER);
-  while ((await run.settled(writer.query('push')))?.length === 0);
-  for (const [at, nick] of READERS.entries()) {
-    const reader = run.enter(nick, FIRST_READER + at);
-    expect(await run.settled(reader.post(subscribing(nick, { form: 'web' })))).toMatchObject({ type: 'ack' });
-    void reader.close();
-  }
-  const injector = new FaultInjector(cluster);
-  for (const fault of plan.faults) injector.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
-  const wanted: string[] = [];
-  for (let index = 0; index < MESSAGES; index += 1) {
-    for (const nick of READERS) {
-      const text = `line ${index} for ${nick}`;
-      void writer.post({ type: 'say', room: `@${nick}`, text, kind: 'message' });
-      if (nick !== 'stuck') wanted.push(text);
+test.each(SEEDS)(
+  'under faults, all pushes arrive, even though the push service of one other recipient hangs (seed %d)',
+  async (seed) => {
+    const run = new PushRun(seed);
+    const { cluster, plan, pushed } = run;
+    for (const place of [0, 1]) run.startGateway(place);
+    const writer = run.enter('writer', WRITER);
+    while ((await run.settled(writer.query('push')))?.length === 0);
+    for (const [at, nick] of READERS.entries()) {
+      const reader = run.enter(nick, FIRST_READER + at);
+      expect(await run.settled(reader.post(subscribing(nick, { form: 'web' })))).toMatchObject({ type: 'ack' });
+      void reader.close();
     }
-    await run.until(() => false, 30 * index);
-    if (index % 3 === 2) run.startGateway(index % 2);
-    await run.until(() => false, plan.durationMs / MESSAGES);
-  }
-  injector.repair();
-  await run.until(() => new Set(pushed).size === wanted.length);
-  for (const index of cluster.indexes.values()) index.close();
-  expect([...new Set(pushed)].sort()).toEqual(wanted.sort());
-});
+    const injector = new FaultInjector(cluster);
+    for (const fault of plan.faults) injector.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
+    const wanted: string[] = [];
+    for (let index = 0; index < MESSAGES; index += 1) {
+      for (const nick of READERS) {
+        const text = `line ${index} for ${nick}`;
+        void writer.post({ type: 'say', room: `@${nick}`, text, kind: 'message' });
+        if (nick !== 'stuck') wanted.push(text);
+      }
+      await run.until(() => false, 30 * index);
+      if (index % 3 === 2) run.startGateway(index % 2);
+      await run.until(() => false, plan.durationMs / MESSAGES);
+    }
+    injector.repair();
+    await run.until(() => new Set(pushed).size === wanted.length);
+    for (const index of cluster.indexes.values()) index.close();
+    expect([...new Set(pushed)].sort()).toEqual(wanted.sort());
+  },
+);
 
 test('all other recipients get their pushes although one member keeps registering devices at push services that never answer', async () => {
   const run = new PushRun(1, planOf(1, { servers: 3, kinds: [] }));

@@ -26,7 +26,7 @@ test.each([
   expect((await simulate({ ...planOf(seed), gateways: 0 })).violation).toBeUndefined();
 });
 
-test.each([4, 11])("posts go on while one host's links drop large packets, with seed %i", async (seed) => {
+test.each([4, 11])("posts are still committed while one host's links drop large packets (seed %i)", async (seed) => {
   const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
 });

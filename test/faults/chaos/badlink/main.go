@@ -41,7 +41,7 @@ func main() {
 	device := create(*name)
 	queue := make(chan packet, queuePackets)
 	go func() {
-		var free time.Time // when the line has sent all earlier packets
+		var free time.Time // when the rate-limited link will have sent all earlier packets
 		for {
 			bytes := make([]byte, packetBytes)
 			size, err := device.Read(bytes)
@@ -65,7 +65,7 @@ func main() {
 	fmt.Println("ready")
 	_, err := io.Copy(io.Discard, os.Stdin)
 	check(err)
-	time.Sleep(*delay) // What is on its way still arrives.
+	time.Sleep(*delay) // Let the delayed packets arrive before exiting.
 }
 
 func create(name string) *os.File {

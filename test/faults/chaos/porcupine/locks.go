@@ -25,13 +25,13 @@ type request struct {
 	client uint64
 }
 
-// The gateway applies "lock", "try" and "renew", and then reads the lock's state for its answer. So each of them is modelled as two
-// operations: the request itself, and then a "look".
+// The gateway first applies a "lock", "try" or "renew" request, and then reads the lock's state to build its response. Other requests can
+// come in between, so the model has two operations for each: the request itself, and the read, which is called "look".
 const look = "look"
 
 type claim struct {
 	id string
-	// The client relies on the claim until this time: one lease after it sent the last request that created or renewed it.
+	// The time until which the claim must not expire: one lease after the client sent the last request that created or renewed it.
 	safeUntilMs float64
 }
 
@@ -41,15 +41,17 @@ type lock struct {
 	// The greatest fencing number that was seen, and whether it is that of the present holder.
 	fence      int64
 	isOfHolder bool
-	// The clients whose request has happened, and whose "look" has not.
+	// A bit mask of the clients whose request has been applied, but whose response (the "look" operation) has not been read yet.
 	looking uint64
-	// A refused "try" does not use up its idempotency key, so an earlier copy of it may still arrive and take the free lock.
+	// Whether a duplicate of a refused "try" may still be in flight. A refusal does not use up the idempotency key, so that duplicate can
+	// take the lock once it is free.
 	hasLateCopy bool
 	// The earliest time at which any later operation can have happened.
 	nowMs float64
 }
 
-// No client observes the end of a lease. So before each operation, any claim whose lease could be over may have expired.
+// The history does not record when a lease expires. So before each operation, the model branches: every claim whose lease could be over by
+// then may or may not have expired.
 var lockModel = porcupine.NondeterministicModel{
 	Init: func() []any { return []any{lock{claims: []claim{}}} },
 	Step: func(state, input, _ any) (next []any) {

@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Porcupine's memory grows with the square of the operations, so it gets them in parts of about this many.
+// Porcupine's memory use is quadratic in the number of operations, so a history is checked in parts of about this many operations.
 const partSize = 2000
 
 // The return time of a post that never got an outcome.
@@ -35,8 +35,8 @@ func checkPosts(input io.Reader) (verdict string, isLinearizable bool, err error
 	return fmt.Sprintf("linearizable: %d operations", len(operations)), true, nil
 }
 
-// An append-only list can end up as the list that was read only if it is always a prefix of that list. So the model's state is just a
-// length, and a wrong order fails at its first append instead of at the final read.
+// Models a room as an append-only list. Such a list can end up equal to the final read only if it is a prefix of that read at all times. So
+// the model's state is just the list's length, and a wrong order is rejected at the first wrong append.
 func listModel(list []string, firstLength int) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return firstLength },
@@ -50,7 +50,8 @@ func listModel(list []string, firstLength int) porcupine.Model {
 	}
 }
 
-// A part ends where no operation is in flight, so every linearization puts the whole part before everything that follows.
+// Returns the first part of the history that can be checked on its own. It ends at a moment when no operation is in flight, so every valid
+// order puts all of its operations before all later ones.
 func firstPart(operations []porcupine.Operation) []porcupine.Operation {
 	var lastReturn int64
 	for at, operation := range operations {
