@@ -473,8 +473,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-replay-skips-its-first-event', {
     path: 'src/server/clients/replay.ts',
-    from: '[cursor.position, 0]',
-    to: '[cursor.position + 1, 0]',
+    from: 'let after = cursor.position;',
+    to: 'let after = cursor.position + 1;',
   }),
   mutant('a-replay-gives-all-readers-one-view', {
     path: 'src/server/clients/replay.ts',

@@ -8,7 +8,7 @@ const { default: Sequencer } = require('@jest/test-sequencer');
 /** Each group starts before the next one, and before all other files. */
 const FIRST = [
   /e2e\/(web|library|slow-client)\.test\.ts$/,
-  /(e2e\/(upgrade|respawn|porcupine|members|history|push)|simulator\.long)\.test\.ts$/,
+  /(e2e\/(sign-in|dialogs|links|disks|upgrade|respawn|porcupine|members|history|push)|simulator\.long)\.test\.ts$/,
 ];
 
 module.exports = class extends Sequencer {
