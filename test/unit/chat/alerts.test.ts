@@ -306,6 +306,19 @@ describe('an alert of the severity that calls a group', () => {
     const done = post(world, CAROL, alert({ key: 'a' }, { card: { title: 'Backup failed, @bob' }, urgent: true }));
     expect(urgencies(done)).toEqual(['1 waiting']);
   });
+
+  test('that is held still pages after its recipient has acknowledged an alert in another room', () => {
+    const world = monitored();
+    world.does(CAROL, { type: 'join', room: 'ops', create: true });
+    world.join(BOB, 'ops');
+    const pageIn = (room: string, event: { key: string }) =>
+      urgencies(post(world, CAROL, { ...alert(event, { card: { title: '@bob' }, urgent: true }), room }));
+    for (const one of numbered(3)) pageIn('lobby', one);
+    expect(pageIn('ops', { key: 'elsewhere' })).toEqual(['1 held']);
+    expect(urgencies(world.does(BOB, acknowledge(2)))).toEqual(['2 acknowledged']);
+    const events = pass(world, MINUTE_MS).events.filter(({ room }) => room === 'ops');
+    expect(urgencies({ events })).toEqual(['1 waiting']);
+  });
 });
 
 describe('a storm', () => {

@@ -357,6 +357,17 @@ describe('the push of a call', () => {
     passMinutes(world, 5);
     expect(nextPush(world)).toMatchObject({ type: 'message', notification: { index: 1 } });
   });
+
+  test('is sent at once, although the contact method is backing off after an earlier push has failed', () => {
+    const world = withPhone();
+    const { events } = post(world, ALICE, say('lobby', '@bob hello'));
+    for (const one of findNotifications(world.state, { events, through: world.state.position }).notifications)
+      world.does(GATEWAY, { type: 'add-notification', ...one });
+    for (let failures = 0; failures < 12; failures += 1) report(world, 'failed');
+    expect(nextPush(world)).toEqual({ type: 'later', afterMs: 10 * MINUTE_MS });
+    post(world, ALICE, urgent('@oncall'));
+    expect(nextPush(world)).toMatchObject({ type: 'message', notification: { index: 2 } });
+  });
 });
 
 describe('a sender', () => {

@@ -185,6 +185,14 @@ describe('an urgent message', () => {
     expect(mail?.subject).toBe('Urgent: ann in #lobby');
     expect(JSON.stringify(mail)).not.toContain('secret');
   });
+
+  test('is mailed again after a backoff if the mail server has greylisted it, and no more once it is accepted', () => {
+    const story = Story.withMailbox().does(ANN, urgent('@bob wake up'));
+    const greylisted = story.mails('deferred');
+    expect([greylisted.length, story.mails()]).toEqual([1, []]);
+    expect(story.passMinutes(0.1).mails()).toEqual(greylisted);
+    expect(story.passMinutes(1).mails()).toEqual([]);
+  });
 });
 
 describe('unread messages', () => {

@@ -1,0 +1,50 @@
+/** How the gateway that sends notifications advances through the log. */
+import type { Command } from '../../../../src/chat/api/commands';
+import type { Client } from '../../../../src/client/session/client';
+import type { ClientEvent } from '../../../../src/client/session/events';
+import { PushSender, type SenderOptions } from '../../../../src/gateway/push/sender';
+import { webMessage } from '../../../../src/gateway/push/web-message';
+import { createLogger } from '../../../../src/lib/log';
+import { systemClock, systemTimers } from '../../../../src/lib/machine';
+import type { PushesAnswer, PushesRequest } from '../../../../src/protocol/wire/pushes';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+/** The log has two messages that notify somebody, and ends with the second. */
+const POSITIONS = [5, 7];
+
+test('a notification that was not committed is proposed again, before the sender saves its log position', async () => {
+  const committed: string[] = [];
+  let hasRefused = false;
+  let emit = (_: ClientEvent) => {};
+  const client = {
+    queryQuietly({ after }: PushesRequest, onAnswer: (answer: PushesAnswer) => void) {
+      const message = { room: 'lobby', index: 1, time: 0, isDeleted: false, to: [1] };
+      const notifications = POSITIONS.filter((one) => one > after).map((position) => ({ ...message, position }));
+      onAnswer({ type: 'pushes', id: 1, sender: 'you', isInUse: true, notifications, through: 7, saved: 0, pushes: [] });
+    },
+    // The second notification is refused once, as when another gateway has briefly taken over.
+    post({ type, position }: Extract<Command, { type: 'add-notification' | 'send-pushes' }>, id: string) {
+      const isRefused = type === 'add-notification' && position === 7 && !hasRefused;
+      if (isRefused) hasRefused = true;
+      else committed.push(`${type} ${position}`);
+      emit({ type: isRefused ? 'error' : 'ack', id } as ClientEvent);
+    },
+  };
+  const connect: SenderOptions['connect'] = ({ onEvent }) => {
+    emit = onEvent;
+    return client as unknown as Client;
+  };
+  new PushSender({
+    connect,
+    vapid: '',
+    write: webMessage,
+    deliver: async () => ({ result: 'taken', why: '' }),
+    machine: { clock: { ...systemClock, monotonicMs: () => jest.now() }, timers: systemTimers },
+    log: createLogger('gateway', 'error', () => {}),
+  });
+  emit({ type: 'welcome' } as ClientEvent);
+  await jest.advanceTimersByTimeAsync(1000);
+  expect(committed).toEqual(['add-notification 5', 'add-notification 5', 'add-notification 7', 'send-pushes 7']);
+});

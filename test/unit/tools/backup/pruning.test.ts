@@ -1,0 +1,67 @@
+/** Which restore points and objects pruning deletes from a backup. */
+import { DAY_MS } from '../../../../src/chat/values/limits';
+import { FORMAT } from '../../../../src/store/journal/folder';
+import type { Destination, Listed } from '../../../../src/tools/backup/destination';
+import { type Manifest, nameOf, Points } from '../../../../src/tools/backup/points';
+
+const MIDNIGHT_MS = 100 * DAY_MS;
+
+/** Like a real bucket, this one stores each object but a manifest under a key that differs from the object's name. */
+class MemoryBucket implements Destination {
+  readonly place = 'the bucket';
+  readonly objects = new Map<string, Listed & { readonly content: Uint8Array }>();
+  nowMs = MIDNIGHT_MS;
+
+  keyOf(name: string): string {
+    return name.startsWith('points/') ? name : `objects/${name}`;
+  }
+
+  async list() {
+    return new Map<string, Listed>(this.objects);
+  }
+
+  async read(name: string) {
+    return this.objects.get(this.keyOf(name))?.content;
+  }
+
+  async write(name: string, content: Uint8Array) {
+    this.objects.set(this.keyOf(name), { content, bytes: content.length, writtenMs: this.nowMs });
+  }
+
+  async remove(key: string) {
+    this.objects.delete(key);
+  }
+
+  /** Writes an object whose content is `text`. @returns its name */
+  async put(kind: string, text: string): Promise<string> {
+    const name = nameOf(kind, Buffer.from(text));
+    await this.write(name, Buffer.from(text));
+    return name;
+  }
+
+  /** Adds a restore point at the present time, whose snapshot, history and log differ for each `label`. */
+  async addRestorePoint(label: string, more: Partial<Manifest> = {}) {
+    const points = await Points.open(this);
+    const snapshot = { name: await this.put('snapshots', label), bytes: label.length };
+    const index = await points.putIndex({ snapshot, files: [await this.put('history', label)] });
+    const rounds = [await this.put('rounds', label)];
+    const manifest = { format: FORMAT, logId: 'log', generation: 0, round: 1, index, rounds, ...more };
+    return { ...(await points.add(this.nowMs, manifest)), index };
+  }
+
+  /** Lets time pass, and prunes with `keepDays` set to 1. */
+  async pruneAfter(ms: number): Promise<ReadonlySet<string>> {
+    this.nowMs += ms;
+    return (await Points.open(this)).prune(this.nowMs, 1);
+  }
+}
+
+test('pruning keeps the copy of the keys and the configuration that a remaining restore point needs', async () => {
+  const bucket = new MemoryBucket();
+  const oldSetup = await bucket.put('setup', 'old keys');
+  await bucket.addRestorePoint('first', { setup: oldSetup });
+  const setup = await bucket.put('setup', 'new keys');
+  await bucket.addRestorePoint('second', { setup });
+  await bucket.pruneAfter(3 * DAY_MS);
+  expect([await bucket.read(oldSetup), await bucket.read(setup)]).toEqual([undefined, Buffer.from('new keys')]);
+});
