@@ -22,7 +22,16 @@ test('a notification that was not committed is proposed again, before the sender
     queryQuietly({ after }: PushesRequest, onAnswer: (answer: PushesAnswer) => void) {
       const message = { room: 'lobby', index: 1, time: 0, isDeleted: false, to: [1] };
       const notifications = POSITIONS.filter((one) => one > after).map((position) => ({ ...message, position }));
-      onAnswer({ type: 'pushes', id: 1, sender: 'you', isInUse: true, notifications, through: 7, saved: 0, pushes: [] });
+      onAnswer({
+        type: 'pushes',
+        id: 1,
+        sender: 'you',
+        isInUse: true,
+        notifications,
+        through: 7,
+        saved: 0,
+        pushes: [],
+      });
     },
     // The second notification is refused once, as when another gateway has briefly taken over.
     post({ type, position }: Extract<Command, { type: 'add-notification' | 'send-pushes' }>, id: string) {

@@ -1,8 +1,8 @@
 /** Which restore points and objects pruning deletes from a backup. */
-import { DAY_MS } from '../../../../src/chat/values/limits';
+import { DAY_MS, HOUR_MS } from '../../../../src/chat/values/limits';
 import { FORMAT } from '../../../../src/store/journal/folder';
 import type { Destination, Listed } from '../../../../src/tools/backup/destination';
-import { type Manifest, nameOf, Points } from '../../../../src/tools/backup/points';
+import { expiredOf, type Manifest, nameOf, Points } from '../../../../src/tools/backup/points';
 
 const MIDNIGHT_MS = 100 * DAY_MS;
 
@@ -64,4 +64,58 @@ test('pruning keeps the copy of the keys and the configuration that a remaining 
   await bucket.addRestorePoint('second', { setup });
   await bucket.pruneAfter(3 * DAY_MS);
   expect([await bucket.read(oldSetup), await bucket.read(setup)]).toEqual([undefined, Buffer.from('new keys')]);
+});
+
+test('pruning deletes an expired restore point with its objects, and keeps all objects of the remaining one', async () => {
+  const bucket = new MemoryBucket();
+  await bucket.addRestorePoint('first');
+  const ofFirst = [...bucket.objects.keys()];
+  await bucket.addRestorePoint('second');
+  const ofSecond = [...bucket.objects.keys()].filter((key) => !ofFirst.includes(key));
+  const needed = await bucket.pruneAfter(3 * DAY_MS);
+  expect([[...bucket.objects.keys()], needed]).toEqual([ofSecond, new Set(ofSecond)]);
+});
+
+test('an object that no restore point needs is kept for a day, because another host may still be writing one', async () => {
+  const bucket = new MemoryBucket();
+  const name = await bucket.put('rounds', 'not named by a manifest yet');
+  await bucket.pruneAfter(DAY_MS);
+  expect(await bucket.read(name)).toBeDefined();
+  await bucket.pruneAfter(1);
+  expect(await bucket.read(name)).toBeUndefined();
+});
+
+test.each([
+  ['manifest', 'name'],
+  ['index', 'index'],
+] as const)('pruning deletes no object while the %s of an older restore point is damaged', async (_, part) => {
+  const bucket = new MemoryBucket();
+  const older = await bucket.addRestorePoint('first');
+  await bucket.write(older[part], Buffer.from('damaged'));
+  bucket.nowMs += 3 * DAY_MS;
+  await bucket.addRestorePoint('second');
+  const before = [...bucket.objects.keys()];
+  await bucket.pruneAfter(0);
+  expect([...bucket.objects.keys()]).toEqual(before);
+});
+
+describe('at the boundaries of the retention period,', () => {
+  /** Whether the first of two restore points has expired. All times are relative to a midnight, and `keepDays` is 5. */
+  function hasExpired(addedMs: number, replacedMs: number, nowMs: number): boolean {
+    const points = [addedMs, replacedMs].map((ms) => ({ name: `${ms}`, timeMs: MIDNIGHT_MS + ms }));
+    return expiredOf(points, MIDNIGHT_MS + nowMs, 5).length > 0;
+  }
+
+  test('a restore point expires a day after it was replaced', () => {
+    const nowMs = DAY_MS + HOUR_MS;
+    expect([hasExpired(1, HOUR_MS + 1, nowMs), hasExpired(1, HOUR_MS, nowMs)]).toEqual([false, true]);
+  });
+
+  test('a restore point from exactly midnight is the one that is kept for that midnight', () => {
+    expect([hasExpired(0, HOUR_MS, 3 * DAY_MS), hasExpired(-HOUR_MS, 0, 3 * DAY_MS)]).toEqual([false, true]);
+  });
+
+  test('the restore point of a midnight is kept for `keepDays`, and expires in the following hour', () => {
+    expect([hasExpired(-1, 1, 5 * DAY_MS), hasExpired(-1, 1, 5 * DAY_MS + HOUR_MS)]).toEqual([false, true]);
+  });
 });
