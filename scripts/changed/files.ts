@@ -9,7 +9,6 @@ type Checkout = ReadonlyMap<string, string>;
 
 const isTest = (file: string) => file.endsWith('.test.ts');
 const isCode = (file: string) => /\.(tsx?|js)$/.test(file) && !file.includes('/recorded/');
-
 export const git = (...args: string[]) => execFileSync('git', args, { encoding: 'utf8', stdio: 'pipe' });
 const listed = (command: string, ...args: string[]) => git(command, '-z', ...args).match(/[^\0]+/g) ?? [];
 
@@ -86,7 +85,7 @@ const OPENED_BY = [
   { part: 'src/terminal/', opener: /node-pty/ },
 ];
 
-/** The test files that a change of `changed` can affect. In doubt, a test is included. */
+/** The test files that a change of `changed` can affect. Those in test/repo always count, because they read all files. */
 export function affectedTests(changed: readonly string[], checkout: Checkout): readonly string[] {
   const all = [...checkout.keys()];
   if (changed.some((file) => AFFECTS_ALL.test(file))) return testsUsing(all, checkout);
@@ -97,7 +96,6 @@ export function affectedTests(changed: readonly string[], checkout: Checkout): r
     return tests.length > 0 || file === '.' ? tests : testsNear(path.dirname(file));
   };
   const fixtures = changed.filter((file) => file.startsWith('test/') && !file.endsWith('.ts'));
-  // The tests in test/repo read all documents and sources.
   const always = all.filter((file) => file.startsWith('test/repo/'));
   return testsUsing([...changed, ...fixtures.flatMap(testsNear), ...always], checkout, (file) => {
     if (file === 'src/bin.js') return program;

@@ -2,15 +2,16 @@
  * `npm run mutate -- [BASE] [FILE...] [TESTS...]`: mutation testing. Stryker makes small changes to the code (mutants), one at a
  * time. A mutant survives if no test fails, which means that a bug in that place would go unnoticed (docs/how-to/test.md).
  */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import ts from 'typescript';
 import setUpTests from '../../test/support/jest/own-data';
 import { changedSince, fail, git, readCheckout, testsUsing } from './files';
 
+const QUICK_TEST = /^test\/unit\/(?!.*\.long\.)/;
+
 /** Code is pure if the linter forbids it to import Node's modules. */
 function isPure(file: string): boolean {
-  const { overrides } = ts.parseConfigFileTextToJson('', readFileSync('biome.jsonc', 'utf8')).config;
+  const { overrides } = ts.readConfigFile('biome.jsonc', ts.sys.readFile).config;
   const globs: string[] = overrides.find((one: unknown) => JSON.stringify(one).includes('"node:*"')).includes;
   return globs.findLast((glob) => path.matchesGlob(file, glob.replace(/^!/, '')))?.startsWith('src/') ?? false;
 }
@@ -24,8 +25,8 @@ function changedLines(base: string, file: string): readonly string[] {
 
 async function main(args: readonly string[]): Promise<void> {
   const named = args.filter((arg) => arg.startsWith('src/'));
-  const folders = args.filter((arg) => arg.startsWith('test/'));
-  const [base, ...extra] = args.filter((arg) => !named.includes(arg) && !folders.includes(arg));
+  const paths = args.filter((arg) => arg.startsWith('test/'));
+  const [base, ...extra] = args.filter((arg) => !named.includes(arg) && !paths.includes(arg));
   if (extra.length > 0 || !(base ?? named[0])) fail('usage: npm run mutate -- [BASE] [src/FILE...] [test/PATH...]');
   const checkout = readCheckout([]);
   const namedFiles = named.map((arg) => arg.replace(/:\d+-\d+$/, ''));
@@ -33,8 +34,7 @@ async function main(args: readonly string[]): Promise<void> {
   const changed = base ? changedSince(base).filter((file) => checkout.get(file) && isPure(file)) : [];
   const mutate = [...named, ...changed.flatMap((file) => changedLines(base as string, file))];
   if (mutate.length === 0) return console.log(`No pure code was added or changed since ${base}.`);
-  const isChosen = (file: string) =>
-    folders.length > 0 ? folders.some((folder) => file.startsWith(folder)) : /^test\/unit\/(?!.*\.long\.)/.test(file);
+  const isChosen = (file: string) => (paths[0] ? paths.some((one) => file.startsWith(one)) : QUICK_TEST.test(file));
   const testFiles = testsUsing([...namedFiles, ...changed], checkout).filter(isChosen);
   if (testFiles.length === 0) fail('none of the chosen tests imports this code; name others, such as test/unit/server');
 

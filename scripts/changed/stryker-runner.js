@@ -8,8 +8,7 @@ const { jest: config } = require('../../package.json');
 const Environment = require('../../test/support/jest/environment');
 
 /** The instrumented code reads the active mutant from this object, and records in it which mutants each test reaches. */
-const stryker = {};
-globalThis.__stryker__ = stryker;
+const { __stryker__: stryker } = Object.assign(globalThis, { __stryker__: {} });
 /** The test file that is running, the IDs of the tests to run (undefined for all), and the results so far. */
 let run;
 

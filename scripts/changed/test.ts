@@ -7,7 +7,6 @@ const base = process.argv[2] ?? fail('usage: npm run test:changed -- BASE, where
 const changed = changedSince(base);
 const tests = affectedTests(changed, readCheckout(changed));
 console.log(`Changed files: ${changed.length}. Test files that they can affect: ${tests.length}.`);
-
 // Each of the two test scripts runs those of the matching files that belong to it.
 const selection = ['--', '--passWithNoTests', '--testMatch', ...tests.map((file) => path.resolve(file))];
 for (const step of [['lint'], ['typecheck'], ['test', ...selection], ['test:long', ...selection]]) {
