@@ -10,6 +10,7 @@ import {
   type Subscription,
   touchedSubscribers,
 } from '../../../src/chat/features/notifications/push';
+import { NotificationTests } from '../../../src/chat/rules/notification-tests';
 import { DAY_MS, MAX_SUBSCRIPTIONS_OF_ONE, MINUTE_MS } from '../../../src/chat/values/limits';
 import { dueOf } from '../../../src/server/push/next-push';
 import { findNotifications } from '../../../src/server/push/recipients';
@@ -267,5 +268,33 @@ describe('a page', () => {
     post(world, ALICE, { ...PAGE, text: '@bob @carol wake up' });
     world.does(CAROL, { type: 'acknowledge', room: 'lobby', index: 1 });
     expect(touchedSubscribers(world.state)).toEqual([keyFor(BOB)]);
+  });
+});
+
+describe('a test notification', () => {
+  const statuses = ({ state }: World) =>
+    state
+      .table(NotificationTests)
+      .of(keyFor(BOB))
+      .results.map(({ status }) => status);
+
+  test('keeps waiting when the gateway reports an earlier push, and fails if the push service refuses it', () => {
+    const world = subscribed();
+    const { position } = mention(world);
+    world.does(BOB, { type: 'test-notifications' });
+    report(world, 'done', { shown: position });
+    expect(statuses(world)).toEqual(['waiting']);
+    report(world, 'done', { ended: [laptopOf(world).notifications.at(-1)?.position ?? 0] });
+    expect(statuses(world)).toEqual(['failed']);
+  });
+
+  test('gets a result for each contact method, and stays on the screen of one that has shown it', () => {
+    const world = subscribed();
+    world.does(BOB, subscribing('irc'), { type: 'test-notifications' });
+    const { position: shown = 0 } = laptopOf(world).notifications[0] ?? {};
+    for (const { number: subscription } of subscriberOf(world).subscriptions)
+      world.does(GATEWAY, { type: 'pushed', subscription, result: 'done', shown, ended: [] });
+    expect(statuses(world)).toEqual(['accepted', 'accepted']);
+    expect(laptopOf(world).notifications).toMatchObject([{ isShown: true }]);
   });
 });
