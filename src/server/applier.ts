@@ -229,9 +229,11 @@ export class Applier {
    * session are proposed again, in order.
    */
   private onGap({ session, expectedSeq }: Gap): void {
-    const { pending, options } = this.context;
+    const { chat, pending, options } = this.context;
     const now = this.context.nowMs();
-    pending.overtaken(session, expectedSeq, now - options.limits.server.retryMs / 8, now);
+    // A later entry of the same round may have supplied the missing commands, so the log may expect a later one by now.
+    const nextSeq = Math.max(expectedSeq, (chat.sessions.get(session)?.lastSeq ?? 0) + 1);
+    pending.overtaken(session, nextSeq, now - options.limits.server.retryMs / 8, now);
   }
 
   /**
