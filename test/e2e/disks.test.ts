@@ -108,6 +108,11 @@ withMounts(
     await cluster.untilServing();
     const load = await Load.start(cluster);
     fill(path.join(folder, 'filler'));
+    // The journal has preallocated space. Long posts use it up within a second.
+    const bulky = cluster.client('bulky');
+    await bulky.joined();
+    for (let number = 1; number <= 400; number += 1)
+      bulky.post(`bulky-${number}`, `bulky-${number} `.padEnd(3000, 'x'));
     expect(await cluster.ended(`server ${full}`)).toBe(DISK_FAILED);
     expect(cluster.logs.get(`server ${full}`)).toMatch(/no space|ENOSPC|full/i);
     await load.acks(100);
@@ -116,6 +121,7 @@ withMounts(
     await load.acks(100);
     await load.stop();
     checkTranscripts(load.clients);
+    await bulky.allAcked();
     await cluster.untilEqual();
     await verified(cluster);
   },

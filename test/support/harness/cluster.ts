@@ -14,8 +14,10 @@ import { JsonClient } from './json-client';
 import { freePorts } from './ports';
 import { type Launch, RealCluster } from './real-cluster';
 
-/** The polling interval for the status and the logs. */
+/** The polling interval for the logs. */
 const LOOK_MS = 100;
+/** The polling interval for the status, which costs a handshake with every process. */
+const STATUS_MS = 250;
 
 const FAULTY_DISK = path.resolve(__dirname, '../../e2e/faulty-disk.js');
 const WRONG_CLOCK = path.resolve(__dirname, '../../faults/chaos/wrong-clock.js');
@@ -211,7 +213,7 @@ export class Cluster extends RealCluster {
       if (Date.now() > deadline) {
         throw new Error(`never came to be: ${what}\n${JSON.stringify(status)}\n${this.showLogs()}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, STATUS_MS));
     }
   }
 

@@ -7,12 +7,15 @@ import { freePorts } from './ports';
  */
 export const PATIENCE_MS = 90_000;
 
+/** A condition is checked less often the longer it takes, so that long waits leave the processor to other tests. */
+const MAX_PAUSE_MS = 30;
+
 /** Resolves once the condition holds. @throws Error if it never does */
 export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + PATIENCE_MS;
-  while (!(await holds())) {
+  for (let pauseMs = 1; !(await holds()); pauseMs = Math.min(pauseMs + 1, MAX_PAUSE_MS)) {
     if (performance.now() > deadlineMs) throw new Error(`never: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
