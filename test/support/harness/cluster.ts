@@ -9,7 +9,7 @@ import { votes } from '../../../src/client/text/cluster';
 import { loadConfig } from '../../../src/config/load';
 import { freshRandom } from '../../../src/lib/machine';
 import { createZeroMqTransport } from '../../../src/protocol/transport/zeromq';
-import { BIN, PATIENCE_MS, V8_FLAGS } from './constants';
+import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
 import { freePorts } from './ports';
 import { type Launch, RealCluster } from './real-cluster';
@@ -19,6 +19,7 @@ const LOOK_MS = 100;
 /** The polling interval for the status, which costs a handshake with every process. */
 const STATUS_MS = 250;
 
+const V8_FLAGS: readonly string[] = require('../jest/v8-flags');
 const FAULTY_DISK = path.resolve(__dirname, '../../e2e/faulty-disk.js');
 const WRONG_CLOCK = path.resolve(__dirname, '../../faults/chaos/wrong-clock.js');
 

@@ -1,7 +1,7 @@
 /** Drives `synod chat --json` from a test: writes posts to it, and collects its events. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { BIN, PATIENCE_MS, V8_FLAGS } from './constants';
+import { BIN, PATIENCE_MS } from './constants';
 
 export interface ClientEvent {
   readonly type: string;
@@ -46,7 +46,7 @@ export class JsonClient {
     bin = BIN,
     env: NodeJS.ProcessEnv = {},
   ) {
-    const args = [...V8_FLAGS, bin, 'chat', '--json', '--config', config, '--nick', nick, ...flags];
+    const args = [bin, 'chat', '--json', '--config', config, '--nick', nick, ...flags];
     this.child = spawn(process.execPath, args, { stdio: 'pipe', env: { ...process.env, ...env } });
     this.exited = new Promise((resolve) => {
       this.child.once('close', (code, signal) => resolve(signal ?? code ?? 0));

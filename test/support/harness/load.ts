@@ -1,24 +1,11 @@
-/**
- * Clients that post continuously, and the checks on what they have seen.
- *
- * At full speed, the posts keep a whole core busy. A test needs that speed when it causes a fault, which should strike while rounds are
- * being decided. It does so right after it has started the load or waited for acknowledgements. So the clients post at full speed around
- * those moments, and more slowly while the test waits for something else. With `npm run search` they never slow down.
- */
-import { TIMES } from '../seeds';
+/** Clients that post continuously, and the checks on what they have seen. */
 import type { Cluster } from './cluster';
 import type { JsonClient } from './json-client';
 
 const BETWEEN_POSTS_MS = 5;
-/** After the start, and after a wait for acknowledgements, the clients stay at full speed for this many ticks of the timer. */
-const FAST_TICKS = TIMES > 1 ? Number.POSITIVE_INFINITY : 100;
-/** After that, they post only at one of this many ticks. */
-const SLOW_FACTOR = 6;
 
 export class Load {
   private posts = 0;
-  private ticks = 0;
-  private waits = 0;
   private timer: NodeJS.Timeout | undefined;
 
   /** Lets clients that are in the lobby post until `stop`. */
@@ -35,20 +22,17 @@ export class Load {
 
   /** Lets the same clients post again after `stop`. */
   resume(): void {
-    this.ticks = 0;
-    this.timer ??= setInterval(() => this.tick(), BETWEEN_POSTS_MS).unref();
+    this.timer ??= setInterval(() => this.postOnce(), BETWEEN_POSTS_MS).unref();
   }
 
   /** Waits until each client got this many more acknowledgements. */
   async acks(count: number): Promise<void> {
-    this.waits += 1;
     await Promise.all(
       this.clients.map((client) => {
         const wanted = client.acked.length + count;
         return client.next(() => client.acked.length >= wanted, `${count} more acknowledgements`);
       }),
     );
-    this.waits -= 1;
   }
 
   /** Stops posting, and waits until every post is acknowledged and seen by all clients. */
@@ -60,9 +44,7 @@ export class Load {
     await Promise.all(this.clients.map((client) => client.sees(all)));
   }
 
-  private tick(): void {
-    this.ticks = this.waits > 0 ? 0 : this.ticks + 1;
-    if (this.ticks > FAST_TICKS && this.ticks % SLOW_FACTOR !== 0) return;
+  private postOnce(): void {
     this.posts += 1;
     for (const client of this.clients) {
       const id = `${client.nick}-${this.posts}`;
