@@ -192,7 +192,7 @@ export class Peers {
       id,
       committed: 0,
       clients: 0,
-      voting: true,
+      voting: false,
       busy: false,
       lastHeardMs: never,
       answeredMs: never,

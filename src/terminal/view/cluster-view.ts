@@ -20,7 +20,7 @@ const DEMO_KEYS = '  F5 kill  F6 freeze  F7 wipe  F8 restart  F9 select  F12 hin
 /** The legend that explains the cluster pane's terms in the demo. A narrow window cuts off its end, so temporary states come first. */
 const MEANINGS = [
   'candidate: asks for votes to become leader',
-  'recovering: lost its disk, may not vote yet',
+  'recovering: starting or wiped, no vote yet',
   'restoring: loads a copy of the chat',
   'catching-up: fetches what it has missed',
   'leader N.S: server S won election N',

@@ -45,7 +45,7 @@ describe('a follower', () => {
   test("tracks each peer's client count and voting status from that peer's latest message", () => {
     const bench = new Bench();
     const views = () => bench.replica.view().peers.map(({ id, clients, voting }) => ({ id, clients, voting }));
-    expect(views().map(({ voting }) => voting)).toEqual([true, true]);
+    expect(views().map(({ voting }) => voting)).toEqual([false, false]);
     bench.step(2, { ...heartbeat(1, 2), clients: 4 });
     bench.step(3, { type: 'Alive', ballot: NO_BALLOT, committed: 0, beat: 1, clients: 5, busy: false });
     expect(views()).toEqual([

@@ -119,4 +119,17 @@ describe('three servers', () => {
     const { servers } = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 6 }, 'cluster');
     expect(servers.find(({ id }) => id === other)?.state).toBe('recovering');
   });
+
+  test('a server that has just started does not report a peer as healthy before it has heard from it', async () => {
+    let muted = 0;
+    const cluster = await VirtualCluster.start({ limits: {}, loses: (from) => from === muted });
+    const [requested, other] = cluster.ids.filter((id) => id !== cluster.leader()) as [number, number];
+    cluster.kill(requested);
+    muted = other;
+    await cluster.startServer(requested);
+    await cluster.pass(50);
+    cluster.assign(requested, 1);
+    const { servers } = await cluster.sendQuery(requested, 1, { type: 'cluster', id: 6 }, 'cluster');
+    expect(servers.find(({ id }) => id === other)?.state).toBe('recovering');
+  });
 });
