@@ -48,7 +48,7 @@ export async function pushChromium(profile: string, pem: string) {
       if (request.url === '/checkin') return answer.end(CHECKED_IN);
       if (form.has('X-subtype') && !form.has('delete')) {
         registered = form;
-        tokens = tokens + 1;
+        tokens += 1;
       }
       answer.end(`token=t${tokens}`);
     }),

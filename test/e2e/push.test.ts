@@ -35,8 +35,8 @@ testWith(
     cluster.startAll();
     const { context, push } = await pushChromium(path.join(cluster.folder, 'profile'), pem);
     const phone = new Phone();
-    const onPhone = [] as string[];
-    const bodies = [] as Buffer[];
+    const onPhone: string[] = [];
+    const bodies: Buffer[] = [];
     let respond = (answer: ServerResponse): unknown => answer.writeHead(201).end();
     const onPush = async ({ path: to, body }: Posted, answer: ServerResponse) => {
       if (to === '/phone') return onPhone.push(phone.decrypt(body)) && answer.writeHead(201).end();

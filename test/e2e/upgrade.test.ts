@@ -28,7 +28,7 @@ afterEach(closeAll);
 /** Starts the gateway, an admin, and somebody who has paused notifications. Both people use this build. */
 async function startOnCall(cluster: Cluster) {
   const phone = new Phone();
-  const pushed = [] as string[];
+  const pushed: string[] = [];
   const service = await pushService(certificate(), ({ body }, answer) => {
     pushed.push(JSON.parse(phone.decrypt(body)).body);
     answer.writeHead(201).end();

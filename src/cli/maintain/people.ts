@@ -196,7 +196,7 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
 
 export function exportPerson(nick: string, flags: SessionFlags & { readonly out?: string }): Promise<void> {
   const file = flags.out ?? `${nick}.zip`;
-  const problems = [] as string[];
+  const problems: string[] = [];
   const isOwn = ({ session }: UserSession) => fold(session.nick) === fold(nick);
   return withRole(isOwn, targetOf(flags), flags, 'command', async ({ session, done, inTime }) => {
     const { makeZip } = await import('client-zip');

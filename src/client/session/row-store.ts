@@ -82,7 +82,7 @@ export class RowStore {
     if (kept.length > 0 && base !== entry.digest) return void this.unsynced.add(key);
     if (STANDARD.has(key)) this.unsynced.delete(key);
     if (digest === entry.digest) return;
-    const rows = [] as unknown[];
+    const rows: unknown[] = [];
     const fresh = added.rows.toReversed();
     for (const { from, to, length } of kept) {
       while (rows.length < to && fresh.length > 0) rows.push(fresh.pop());

@@ -329,9 +329,9 @@ async function historyFrom(call: Call, room: RoomRow, first: number, limit: numb
     }
     found.push(...messages.filter((one) => one.index >= next && !one.threadOnly && isShown(one)));
     units = found.reduce((sum, { text }) => sum + text.length, 0);
-    next = next + size;
+    next += size;
     size = Math.min(4 * size, MAX_PAGE_MESSAGES);
-    reads = reads + 1;
+    reads += 1;
   }
   const cursor = found[limit]?.index ?? (next > room.messages ? 0 : next);
   return messagePage(call, room, found.slice(0, limit).reverse(), cursor);

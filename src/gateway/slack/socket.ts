@@ -218,7 +218,7 @@ export class SlackSocket {
    * @returns the log position up to which the bot has received events
    */
   private async waitForTurn(through: number): Promise<number> {
-    for (let [before, lastProgressPing] = ['', 0]; ; await this.lookup.pause()) {
+    for (let before = '', lastProgressPing = 0; ; await this.lookup.pause()) {
       const { position, markers } = await this.consumers();
       if (markers.at(-1) === this.marker || position >= through || !this.isOpen) return position;
       if (`${position} ${markers}` !== before) {

@@ -82,7 +82,11 @@ export class Openings {
     this.verifying.delete(login.client);
     if (this.context.clients.get(login.client.assignment) !== login.client) return;
     if (isValid) this.propose(login);
-    else this.refusePasskey(login, 'this passkey could not be verified; use it at the address where you created it');
+    else
+      this.refusePasskey(
+        login,
+        'this passkey could not be verified; use it at the address where you created it, or sign in another way',
+      );
   }
 
   tick(): void {

@@ -39,8 +39,9 @@ import type { ServerContext } from '../state/context';
 export const MAX_COUNTED_BYTES = 4 * 1024 * 1024;
 /** Decoding a run of events costs about as much as reading this many bytes. */
 const RUN_BYTES = 128;
-/** Upper bounds on the encoded size of a sidebar row (without its name, topic and message indexes), and of one message index. */
+/** An upper bound on the encoded size of a sidebar row, without its name, topic and message indexes. */
 const ROW_BYTES = 128;
+/** An upper bound on the encoded size of one message index in a sidebar row. */
 const INDEX_BYTES = 8;
 
 /** Caches the position of each conversation's last message, so that sorting the sidebar seldom reads the disk. */

@@ -286,7 +286,7 @@ export class PushRequests {
         if (due.type === 'later') againMs = Math.min(againMs, due.afterMs);
         else if (free > 0) {
           chosen.push({ subscriber: subscriber as Subscriber, method, due });
-          free = free - 1;
+          free -= 1;
           isChosen = true;
         }
       }

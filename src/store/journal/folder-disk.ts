@@ -126,7 +126,7 @@ class FolderFile implements DiskFile {
     try {
       file = await open(this.path, fs.constants.O_RDONLY | fs.constants.O_DIRECT);
       const start = offset - (offset % PAGE_BYTES);
-      const pieces = [] as Buffer[];
+      const pieces: Buffer[] = [];
       for (let at = start, more = true; more && at < offset + length; ) {
         const wanted = Math.min(aligned.length, Math.ceil((offset + length - at) / PAGE_BYTES) * PAGE_BYTES);
         const { bytesRead } = await read(file, aligned, 0, wanted, at);

@@ -188,7 +188,7 @@ export class Journal {
       buffers.push(STEP.subarray(0, part.size - end));
     }
     await (this.file as DiskFile).writeDurably(part.end, buffers);
-    part.frames = part.frames + 1;
+    part.frames += 1;
     part.lastAt = part.end;
     part.end = end;
     part.highest = Math.max(part.highest, highestOf(accepted));

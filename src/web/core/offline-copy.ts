@@ -54,7 +54,7 @@ export function offlineCopyOf(model: ChatModel, keptMs: (room: RoomModel) => num
 function lastMessages({ settings, time }: ChatModel, { entries }: RoomModel, units: number, keptMs: number) {
   if (keptMs === 0) return [];
   const last: RoomEntry[] = [];
-  for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
+  for (let at = entries.length - 1, left = units; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
     const entry = entries.at(at);
     if (entry?.type !== 'message' || entry.deleted || entry.threadOnly || isIgnored(settings.ignored, entry)) continue;
     left -= MESSAGE_UNITS + entry.text.length + JSON.stringify(entry.cards ?? []).length;

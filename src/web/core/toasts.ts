@@ -7,8 +7,9 @@ export interface Toast {
 }
 
 const MAX_TOASTS = 3;
-/** How long a toast is shown: a base time, doubled for errors, plus a time per character. */
+/** The shortest time for which a toast is shown. It is doubled for errors. */
 const SHOWN_MS = 3500;
+/** Each character of its text keeps a toast on the screen this much longer. */
 const CHARACTER_MS = 50;
 /** At most this many characters count towards a toast's time, so that a long text does not cover the screen for minutes. */
 const MAX_READ = 300;

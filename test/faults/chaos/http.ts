@@ -93,7 +93,7 @@ export class HttpClient {
         if (data !== '' && JSON.parse(data).type !== 'ready') yield JSON.parse(data);
         lastId = id;
         data = '';
-        count = count + 1;
+        count += 1;
         if (count === EVENTS_IN_A_ROW) break;
       }
       stream?.destroy();

@@ -15,7 +15,7 @@ import { PushRun } from './push-run';
 test('two gateways never use the same refresh token twice, and a user who is disabled at the identity provider loses sessions and pushes', async () => {
   const run = new PushRun(1);
   const { cluster, plan } = run;
-  const used = [] as string[];
+  const used: string[] = [];
   const disabled = new Set<string>();
   const check = async (grant: Grant): Promise<Checked> => {
     if (disabled.has(grant.subject)) return { result: 'revoked' };

@@ -99,8 +99,8 @@ test.each([
 
 describe('with real sockets', () => {
   let listener: Listener;
-  let seen = [] as string[];
-  let warned = [] as string[];
+  let seen: string[] = [];
+  let warned: string[] = [];
   const onClient: OnClient = ({ address }) => ({
     onLine: (line) => seen.push(`${address} ${line.slice(0, 6)}`),
     onWriteFailed: () => {},

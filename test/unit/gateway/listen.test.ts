@@ -111,8 +111,8 @@ test('pausing a socket takes effect at the next line, and loses no line', async 
 
 test('all lines of a client that sends and closes without reading are still processed, although writes to it fail', async () => {
   const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
-  const lines = [] as string[];
-  const ends = [] as string[];
+  const lines: string[] = [];
+  const ends: string[] = [];
   let held: ClientSocket | undefined;
   listener = await listenForIrc(
     PLACE,

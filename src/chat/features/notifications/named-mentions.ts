@@ -46,13 +46,13 @@ export function resolveMentions(
     const ends: [to: number, keys: ReadonlySet<PersonKey>][] = [];
     // Extend the simplified name word by word, because simplifying each prefix of the phrase afresh would take
     // quadratic time.
-    for (let [from, to, mails] = [0, 1, '']; to <= phrase.length && lookups > 0; to += 1) {
+    for (let from = 0, to = 1, letters = ''; to <= phrase.length && lookups > 0; to += 1) {
       if (!phrase[to - 1]?.trim() || !isWordEnd(phrase, to)) continue;
-      mails += simplify(phrase.slice(from, to)).replaceAll(' ', '');
-      if (mails.length > MAX_LETTERS) break;
+      letters += simplify(phrase.slice(from, to)).replaceAll(' ', '');
+      if (letters.length > MAX_LETTERS) break;
       from = to;
-      lookups = lookups - 1;
-      const keys = byName.get(mails);
+      lookups -= 1;
+      const keys = byName.get(letters);
       if (keys && to >= minLength) ends.unshift([to, keys]);
     }
     for (const [to, keys] of ends) {

@@ -118,7 +118,7 @@ function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
     state.isAdmin(budgetOwner) || state.table(OwnBudgets).has(budgetOwner) || isExempt(state, budgetOwner);
   const { sentAt = [] } = state.table(UrgentAllowances).get(budgetOwner) ?? {};
   const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
-  return { payer: budgetOwner, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
+  return { budgetOwner, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
 }
 
 /**
@@ -144,7 +144,7 @@ function newRow(
   { people, groups: numbers }: PageRecipients,
 ): UrgentMessage | 'no-recipient' | 'over-allowance' {
   if (people.length + numbers.length === 0) return 'no-recipient';
-  const { payer: budgetOwner, allowance, sentAt } = allowanceOf(state, sender.key, now);
+  const { budgetOwner, allowance, sentAt } = allowanceOf(state, sender.key, now);
   const allowances = state.table(UrgentAllowances);
   const messages = state.table(UrgentMessages);
   if (sentAt.length >= allowance) return 'over-allowance';

@@ -22,7 +22,7 @@ async function withBob(onlyJoined: boolean) {
   const model = new ModelTransport();
   const { cluster } = model;
   const story = new Story();
-  const events = [] as ClientEvent[];
+  const events: ClientEvent[] = [];
   const session = sessionId(2, 1);
   const who = { session, key: personKey(2), device: '', code: '', nick: 'bob', named: true, anonymous: false };
   const nothing = { position: 0, epoch: '', settled: 0 };

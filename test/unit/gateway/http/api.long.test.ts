@@ -666,8 +666,8 @@ describe('a gateway shutdown', () => {
 
   test('makes an EventSource client reconnect and miss no message, even if it had received none yet', () =>
     withPrograms(async ({ gateway, url, token, room, does }) => {
-      const texts = [] as string[];
-      const statuses = [] as number[];
+      const texts: string[] = [];
+      const statuses: number[] = [];
       const source = new EventSource(`${url}/api/events`, {
         async fetch(address, init) {
           const headers = { ...init.headers, authorization: `Bearer ${token}` };

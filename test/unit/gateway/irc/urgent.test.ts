@@ -62,8 +62,8 @@ test('an IRC notice about a page goes only to the paged person, and a notice abo
     const message = `[urgent] @${group} down`;
     const quoted = `[re op: @${group} down]`;
     const winner = `acknowledged by bob${runs}`;
-    const escalation = `bob${runs}: ${quoted} this is urgent; answer with /quote ACKNOWLEDGE ${room} 1`;
-    expect([shown(bob), shown(eve)]).toEqual([[message, escalation], [message]]);
+    const page = `bob${runs}: ${quoted} this is urgent; answer with /quote ACKNOWLEDGE ${room} 1`;
+    expect([shown(bob), shown(eve)]).toEqual([[message, page], [message]]);
     await bob.does(`ACKNOWLEDGE ${room} 1`);
     await eve.gets(winner);
     await eve.does(`ACKNOWLEDGE ${room} 1`, `ACKNOWLEDGE ${room} 2`, `ACKNOWLEDGE ${room} x`);

@@ -195,10 +195,10 @@ describe('the push payload', () => {
   });
 
   test('fits the size limit with the longest names and texts', () => {
-    for (const mail of ['語', '"', '\u0001', '😀']) {
+    for (const letter of ['語', '"', '\u0001', '😀']) {
       for (const length of [8, 27, 128]) {
         const nick = '語'.repeat(length);
-        const push = { ...messageIn(`@${Array(7).fill(nick)}`, mail.repeat(1000), nick), nick };
+        const push = { ...messageIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
         for (const { payload } of [webMessage(push), ircMessage(push, 'gateway')])
           expect(Buffer.byteLength(payload)).toBeLessThanOrEqual(3993);
       }
