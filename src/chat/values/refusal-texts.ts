@@ -80,7 +80,7 @@ type Names = readonly string[];
 export const REFUSAL_TEXTS = {
   'account-requested': {
     'account-requested': (nick: string, id: number) =>
-      `the account ${nick} was imported for you, with your rooms and messages; ask an admin to confirm request number ${id}, and then use this link again. If you are somebody else, change the name and the username`,
+      `the account ${nick} was imported for you, with your rooms and messages; ask an admin to confirm request number ${id}, and then use this link again. If you are not ${nick}, join with another name and username`,
   },
   'account-unconfirmed': {
     'account-unconfirmed': () =>

@@ -95,7 +95,10 @@ export function statusKeys(config: ClusterConfig): StatusKeys {
   return { security: keyring, servers: server !== undefined, balancer: client !== undefined };
 }
 
-/** Like `statusKeys`, for a command that must reach the servers. @throws ConfigError if this host has no server key */
+/**
+ * Loads this host's keys for a command that must connect to the servers.
+ * @throws ConfigError if this host has no server key
+ */
 export function serverKeys(config: ClusterConfig): StatusKeys {
   const keys = statusKeys(config);
   if (keys.servers) return keys;

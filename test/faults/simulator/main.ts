@@ -82,7 +82,7 @@ async function runMany(plan: PlanOptions): Promise<number> {
     },
   });
   progress('');
-  // Require that every rare code path (rare-paths.ts) was taken only if many seeds ran, with no restriction of faults or cluster size.
+  // A full run has many seeds, all faults and all cluster sizes. Only such a run must take every rare code path (rare-paths.ts).
   const isFull = flags.seeds >= FULL_SEEDS && !flags.faults && !flags.servers && !flags.mutant;
   const untaken = isFull && !failed ? summary.untaken : [];
   if (flags.json) {
