@@ -34,8 +34,8 @@ const OPENS_AT_ONCE = 12;
 
 /** The maximum difference between the timestamp in a passkey's challenge and this server's clock. */
 const CHALLENGE_MS = 10 * 60_000;
-/** Checking a passkey counts as this many signatures against `opensPerSecond`, because it takes that much longer. */
-const PASSKEY_COST = 20;
+/** Checking a passkey counts as this many signatures against `opensPerSecond`, because it takes 0.5 to 1.8 ms (ADR 99). */
+const PASSKEY_COST = 5;
 
 export class Openings {
   private opens = 0;

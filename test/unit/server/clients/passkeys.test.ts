@@ -134,6 +134,19 @@ describe('while a passkey is being verified,', () => {
   });
 });
 
+test('a login behind 100 bad passkeys waits for a quarter of a second of simulated time at most', () => {
+  const bad = proof({ sign: person(8).sign });
+  const server = present(bad);
+  for (let assignment = 3; assignment <= 103; assignment += 1) {
+    server.assign(assignment);
+    const open = openRequest(assignment, server.nonce(assignment), { nick: 'bob' });
+    server.request(assignment, assignment < 103 ? { ...open, passkey: bad } : open);
+  }
+  expect(verificationsOf(server).length).toBeLessThan(20);
+  for (let tick = 0; tick < 25; tick += 1) server.pass(10);
+  expect([verificationsOf(server).length, server.toldTo(103, 'welcome').length]).toEqual([101, 1]);
+});
+
 test("a passkey's ID is refused as a sign-in code", async () => {
   const { id } = addPasskey(PASSKEY);
   expect(await outcomeOf(id)).toBe('bad-code');
