@@ -16,6 +16,7 @@ import {
   type Check,
   type ClusterReport,
   checksOf,
+  isEmptyMember,
   ofCommonLog,
   type ServerReport,
 } from '../../tools/monitor/checks';
@@ -204,11 +205,12 @@ export function showReport(report: ClusterReport): string[] {
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const max = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
   const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === max);
+  const stateOf = (server: ServerStatus) => (isEmptyMember(server, report) ? 'recovering' : server.state);
   const rows = report.servers.map((server) =>
     'pid' in server
       ? [
           server.id,
-          server.state === 'restoring' ? `restoring ${Math.floor(server.restored / 10)} %` : server.state,
+          server.state === 'restoring' ? `restoring ${Math.floor(server.restored / 10)} %` : stateOf(server),
           server.ballot,
           server.committed,
           max - server.committed,

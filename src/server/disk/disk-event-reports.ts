@@ -178,7 +178,9 @@ export class DiskEventReports {
     const { options } = this.context;
     if (incarnation === this.incarnation || options.scrubMs === undefined) return;
     this.incarnation = incarnation;
-    if (standing === 'recovering' && incarnation > 0) this.onRepair('has lost its data, and gets them from the others');
+    // The text is in the past tense, because it is still shown after the server has recovered.
+    if (standing === 'recovering' && incarnation > 0)
+      this.onRepair('lost its data, and began to fetch them from the others');
     if (standing !== 'outdated') return;
     const text = `the disk of server ${options.id} was reverted to an older state. The server gets what it lacks from the others`;
     this.report({ id: `revert of ${options.id} ${incarnation}`, kind: 'revert', text });

@@ -116,6 +116,14 @@ function newestOf({ servers }: ClusterReport): ServerStatus | undefined {
   return ofCommonLog(servers).toSorted((a, b) => b.committed - a.committed)[0];
 }
 
+/**
+ * Whether a server is an empty member of a cluster that has data. Such a server reports itself as `new` until enough
+ * peers have told it of its past, but people are shown `recovering`, as in the cluster pane.
+ */
+export function isEmptyMember({ id, state }: ServerReport, report: ClusterReport): boolean {
+  return state === 'new' && report.members.includes(id) && (newestOf(report)?.committed ?? 0) > 0;
+}
+
 function placed(name: string, host: string): string {
   return isLoopbackHost(host) ? name : `${name} on ${host}`;
 }
@@ -169,8 +177,11 @@ function ofServer(server: ServerReport, report: ClusterReport, config: ClusterCo
   const name = `server ${server.id}`;
   const host = hostOfServer(config, server.id);
   const isMember = report.members.includes(server.id);
+  const ofState = isEmptyMember(server, report)
+    ? 'has no data and is asking the others'
+    : PROBLEM_OF_STATE[server.state];
   const verdict = ofProcess(placed(name, host), [
-    isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
+    isMember || server.state !== 'new' ? ofState : '',
     ...('pid' in server ? differences(server, report, config.limits.server.servingLagRounds) : []),
     isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
   ]);

@@ -3,7 +3,7 @@ import { fetchReport, showReport } from '../../../../src/cli/maintain/status';
 import { loadConfig } from '../../../../src/config/load';
 import type { Dealer, Frames, Requester, Transport } from '../../../../src/protocol/transport/transport';
 import { type BalancerInfo, encodeToClient } from '../../../../src/protocol/wire/frames';
-import { server } from '../../tools/monitor/reports';
+import { checked, report as reportOf, server, withAll, withThird } from '../../tools/monitor/reports';
 
 const ofTwo = loadConfig(path.resolve(__dirname, '../../../../config/cluster-3.json'));
 const config = { ...ofTwo, balancers: [ofTwo.balancers[0]] as const };
@@ -46,4 +46,18 @@ test('synod status reports a balancer that belongs to another cluster', async ()
 test('a server that cannot reach its own address reports its status from memory', async () => {
   const { servers } = await fetchReport(config, answering(INFO), { servers: true, balancer: false }, server(2));
   expect(servers.map(({ state }) => state)).toEqual(['unreachable', 'follower', 'unreachable']);
+});
+
+test('an empty server is shown as recovering if it is a member of a cluster that has data, and otherwise as new', () => {
+  const empty = { state: 'new', committed: 0, logId: '' } as const;
+  const wiped = withThird(empty);
+  const shown = [wiped, withAll(empty), reportOf({ ...wiped, members: [1, 2] })].map((report) => [
+    showReport(report).at(-1)?.trim().split(/ +/)[1],
+    checked(report).find(({ name }) => name === 'server 3')?.text,
+  ]);
+  expect(shown).toEqual([
+    ['recovering', expect.stringContaining('has no data and is asking the others')],
+    ['new', expect.stringContaining('waits for the other servers')],
+    ['new', expect.stringContaining('is not a member')],
+  ]);
 });

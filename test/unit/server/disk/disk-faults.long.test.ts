@@ -58,7 +58,7 @@ test('a single wiped server catches up from its peers without permission to boot
   await untilAllVote(cluster);
   await cluster.pass(5000);
   expect(diskEventsOf(cluster)).toMatchObject([
-    { kind: 'repair', text: expect.stringContaining('server 2 has lost its data') },
+    { kind: 'repair', text: 'server 2 lost its data, and began to fetch them from the others' },
   ]);
 });
 
@@ -122,7 +122,7 @@ test('servers whose journals are each damaged in a different record repair them 
   await untilAllVote(cluster);
   await cluster.pass(5000);
   expect([cluster.core(1).status().position >= position, kindsOf(cluster)]).toEqual([true, ['repair']]);
-  expect(cluster.logged.join()).not.toContain('has lost its data');
+  expect(cluster.logged.join()).not.toContain('lost its data');
 });
 
 test('if the same record is damaged in all journals, no leader is elected, and the server log names the recovery command', async () => {
