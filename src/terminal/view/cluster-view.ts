@@ -8,7 +8,7 @@ import { cellsOf, padTo, printableLine, truncate, wrap } from '../state/cells';
 import type { DemoPanel, WindowState } from '../state/state';
 import { ASCII_GLYPHS, type Glyphs, SGR } from './style';
 
-/** A cluster report older than this is stale: its rows are dimmed, and the heading shows its age. */
+/** A report is stale if it is older than this, or if the client has no server. Its rows are then dimmed, and the heading says so. */
 const FRESH_MS = 2000;
 /** The column widths of a server's row. The remaining width lists the server's latest rounds, up to `MAX_ROUNDS`. */
 const CELLS = { name: 11, role: 13, clients: 22, remark: 12 };
@@ -50,8 +50,9 @@ export function clusterRows(state: WindowState, glyphs: Glyphs): readonly string
   const latest = cluster?.reports.at(-1);
   if (!latest) return [rule('Cluster', size.columns, glyphs), ...footerRows(state, glyphs)];
   const report = { ...latest, servers: latest.servers.map((server) => withFault(server, demo)) };
-  const isStale = !hasFreshReport(state);
-  const summary = isStale ? `the last report is ${formatDuration(chat.time - report.time)} old` : clusterHealth(report);
+  const isStale = chat.connection.server === 0 || !hasFreshReport(state);
+  const age = formatDuration(chat.time - report.time);
+  const summary = isStale ? `out of date; the last report is ${age} old` : clusterHealth(report);
   const row = (text: string, style = '') => (isStale ? SGR.dim : style) + truncate(text, size.columns) + SGR.reset;
   return [
     rule(`Cluster: ${summary}`, size.columns, glyphs),
@@ -102,7 +103,7 @@ function serverText(state: WindowState, report: ClusterEvent, server: ServerSumm
   const earlier = cluster?.reports.flatMap(({ servers }) => servers.filter(({ id }) => id === server.id)) ?? [];
   const moved = server.clients - (earlier[0] ?? server).clients;
   const change = moved === 0 ? '' : ` (${moved > 0 ? '+' : ''}${moved})`;
-  const you = server.id === report.server && !fault ? ', you' : '';
+  const you = server.id === report.server && !fault && state.chat.connection.server !== 0 ? ', you' : '';
   const columns = [
     padTo(`${demo?.selected === name ? glyphs.highlighted : ' '} ${name}`, CELLS.name),
     padTo(fault ?? roleOf(server, report), CELLS.role),

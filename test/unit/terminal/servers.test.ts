@@ -106,8 +106,16 @@ test('while the client has no server, the cluster pane says how old its last rep
   const reason = '1 of 3 servers connected, 2 needed';
   const story = open().hear(CLUSTER, { type: 'status', state: 'no-majority', server: 0, reason });
   const rows = paneOf(story.happen({ type: 'poll', time: TIME + 12_000 }));
-  expect(rows[0]).toBe('─ Cluster: the last report is 12 s old');
+  expect(rows[0]).toBe('─ Cluster: out of date; the last report is 12 s old');
   expect(rows.at(-1)).toBe(`  no majority for 12 s: ${reason}`);
+});
+
+test('the cluster pane is out of date as soon as the client loses its server, and shows the client on no server', () => {
+  const story = open().hear(CLUSTER, { type: 'status', state: 'waiting', server: 0, reason: 'no answer' });
+  expect(paneOf(story)[0]).toBe('─ Cluster: out of date; the last report is 0 s old');
+  expect(paneOf(story)[2]).not.toContain('you');
+  story.hear({ type: 'status', state: 'online', server: 2, reason: '' }, CLUSTER);
+  expect(paneOf(story)[0]).toContain('2 of 3 servers are up');
 });
 
 test('the cluster pane (F2) polls again after an error', () => {
