@@ -253,6 +253,8 @@ interface PendingConfirmation {
   readonly isWarned: boolean;
   /** Whom the message would notify, such as "24 people"; '' for any other command. */
   readonly audience?: string;
+  /** The disk events that `/cluster acknowledge` has listed. */
+  readonly diskEvents?: readonly string[] | undefined;
 }
 
 export interface RoomDraft {

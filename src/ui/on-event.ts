@@ -4,6 +4,7 @@ import { clockOf, dateOf } from '#local-times';
 import { needsConfirmation } from '../chat/api/commands';
 import { DEFAULT_SETTINGS } from '../chat/features/settings/settings';
 import { AUDIT_ROOM, isConversation, nicksIn, roomLabel } from '../chat/values/names';
+import { diskEventsListedIn } from '../client/commands/people';
 import {
   type AnswerEvent,
   type ClientEvent,
@@ -145,7 +146,8 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
     case 'review': {
       const listed = event.type === 'error' ? onError(model, event) : onAnswer(model, event as AnswerEvent);
       if (model.confirmation?.typed !== purpose.typed) return noEffects(listed);
-      return noEffects(notice({ ...listed, confirmation: { ...model.confirmation, isWarned: true } }, purpose.advice));
+      const confirmation = { ...model.confirmation, isWarned: true, diskEvents: diskEventsListedIn(event) };
+      return noEffects(notice({ ...listed, confirmation }, purpose.advice));
     }
     case 'jump':
       return onJumpResponse(model, purpose, event);

@@ -12,7 +12,7 @@ import type { ByName } from '../chat/values/room-address';
 import { utf8Length } from '../chat/values/text';
 import { type Action, say, type WindowCommand } from '../client/commands/actions';
 import { helpLines, parseInput } from '../client/commands/input';
-import { effectOf, reviewBefore } from '../client/commands/people';
+import { effectOf, NO_DISK_EVENT_LISTED, reviewBefore } from '../client/commands/people';
 import { withStatusEnd } from '../client/commands/settings';
 import type { MessageCommand } from '../client/commands/table';
 import {
@@ -350,7 +350,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
 function confirmationOf(model: ChatModel, command: ByName<Command>): string | Query | undefined {
   if (command.type === 'later') return laterConfirmation(command);
   if (command.type === 'away') return statusConfirmation(model, command);
-  if (command.type === 'acknowledge-incidents') return 'the disk events are acknowledged';
+  if (command.type === 'acknowledge-incident') return 'the listed disk events are acknowledged';
   if (command.type === 'acknowledge') return acknowledgedText(model, command);
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
   if (command.type === 'set-alert-group' || command.type === 'set-heartbeat')
@@ -395,6 +395,8 @@ function confirmFirst(
  */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed && model.confirmation.isWarned ? undefined : reviewBefore(action);
+  if (!review && action.type === 'command' && action.command.type === 'acknowledge-incidents')
+    return acknowledgeListed(model);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
   const { queries, advice } = review;
   return {
@@ -404,6 +406,15 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
       query === queries.at(-1) ? queryFor({ type: 'review', typed, advice }, query) : sendQuery(query),
     ),
   };
+}
+
+function acknowledgeListed(model: ChatModel): Updated {
+  const { diskEvents = [] } = model.confirmation ?? {};
+  const next = { ...model, confirmation: undefined };
+  return diskEvents.reduce<Updated>(
+    (done, shown) => andThen(done, (same) => post(same, { type: 'acknowledge-incident', shown })),
+    noEffects(diskEvents.length > 0 ? next : notice(next, NO_DISK_EVENT_LISTED)),
+  );
 }
 
 /** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */

@@ -25,6 +25,11 @@ export function formatDiskEvent(diskEvent: DiskEvent): string {
   return `${DISK_EVENT_PREFIX}${diskEvent.text}.`;
 }
 
+/** Picks the formatted disk events from the rows of the query `health`. */
+export function shownDiskEvents(rows: readonly { readonly alerts: readonly string[] }[]): readonly string[] {
+  return rows.flatMap(({ alerts }) => alerts).filter((line) => line.startsWith(DISK_EVENT_PREFIX));
+}
+
 /**
  * The prefix of a disk event's ID if the server has moved files aside that may be the only remaining copy of some data.
  */

@@ -3,7 +3,7 @@
  * revert stays in `synod status` until an admin has acknowledged it.
  */
 
-import { DISK_EVENT_PREFIX, formatDiskEvent } from '../../chat/values/disk-events';
+import { DISK_EVENT_PREFIX, formatDiskEvent, shownDiskEvents } from '../../chat/values/disk-events';
 import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { asAdmin } from '../chat/admin-session';
@@ -16,18 +16,14 @@ import { fetchFullReport } from './status';
 const NOT_AN_ADMIN = 'only admins may acknowledge disk events; ask an admin, or run this on the host of a server';
 
 export function acknowledge(flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'command', async ({ session, done, inTime, query }) => {
+  return asAdmin(flags, 'command', async ({ session, done, query }) => {
     const { rows } = await query('health').catch((error) => {
       throw error.cause?.code === 'not-found' ? new ExitError(EXIT.failure, NOT_AN_ADMIN) : error;
     });
-    const diskEvents = rows.flatMap(({ alerts }) => alerts).filter((text) => text.startsWith(DISK_EVENT_PREFIX));
+    const diskEvents = shownDiskEvents(rows);
     if (diskEvents.length === 0) tell('there is no disk event to acknowledge');
     for (const shown of diskEvents) {
-      const outcome = session.post({ type: 'acknowledge-incident', shown });
-      const event = await inTime(outcome);
-      // Servers of 0.5.0 can only acknowledge all disk events at once.
-      const isTooNew = event.type === 'error' && event.code === 'upgrading';
-      await done(isTooNew ? session.post({ type: 'acknowledge-incidents' }) : outcome);
+      await done(session.post({ type: 'acknowledge-incident', shown }));
       print(`acknowledged: ${shown.slice(DISK_EVENT_PREFIX.length)}`);
     }
     const { hostConfig } = targetOf(flags);

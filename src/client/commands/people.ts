@@ -1,8 +1,10 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
 import { queryOf } from '../../chat/api/queries';
+import { shownDiskEvents } from '../../chat/values/disk-events';
 import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/values/limits';
 import { count, optional, text, withDefault } from '../../lib/schema';
+import type { ClientEvent } from '../session/events';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';
 import { endOfDay, parseDayOrTime } from '../text/dates';
@@ -54,6 +56,13 @@ export const PEOPLE_FOR_ADMINS = [
 export const SUSPECTS_UNKNOWN =
   'the accounts that a thief may hold could not be listed; look for them in the audit room. If a server still runs 0.5.0, those that an admin let in are not suspended';
 
+export const NO_DISK_EVENT_LISTED = 'no disk event was listed, so none is acknowledged';
+
+/** The disk events that an answer lists. `/cluster acknowledge` acknowledges only these, so that none goes unseen. */
+export function diskEventsListedIn(event: ClientEvent): readonly string[] | undefined {
+  return event.type === 'answer' && event.what === 'health' ? shownDiskEvents(event.rows) : undefined;
+}
+
 /**
  * For an action with side effects, such as removing a person who owns bots: returns the queries that list what else
  * would be revoked, and a warning that asks the user to confirm by repeating the command.
@@ -63,6 +72,8 @@ export function reviewBefore(
 ): { readonly queries: readonly Query[]; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
   const again = 'Nothing was changed yet: enter it again to confirm.';
+  if (sent?.type === 'acknowledge-incidents')
+    return { queries: [queryOf('health')], advice: `${again} Only the disk events in this list are then acknowledged` };
   if (sent?.type === 'remove-device' && sent.stolen) {
     const { device, since, keep } = sent;
     const advice = `${again} To spare what you made yourself, add since YYYY-MM-DD, or keep ID…; /bot renew NAME gives a bot a new token`;

@@ -11,7 +11,7 @@ import { fold, isConversation } from '../../chat/values/names';
 import { type Level, usualLevel } from '../../chat/values/notification-levels';
 import { say } from '../../client/commands/actions';
 import { isCommand } from '../../client/commands/input';
-import { effectOf, reviewBefore } from '../../client/commands/people';
+import { diskEventsListedIn, effectOf, NO_DISK_EVENT_LISTED, reviewBefore } from '../../client/commands/people';
 import { withStatusEnd } from '../../client/commands/settings';
 import {
   type DisplayedMessages,
@@ -83,6 +83,8 @@ interface PendingConfirmation {
   readonly line: number;
   /** Whether the warning about the command's effect has been printed. */
   readonly hasWarned: boolean;
+  /** The disk events that `/cluster acknowledge` has listed. */
+  diskEvents?: readonly string[] | undefined;
 }
 
 /** Runs the line-based client until its session ends, and returns the exit status for the process. */
@@ -190,6 +192,8 @@ class Headless {
       case 'command':
         if (action.command.type === 'acknowledge' && action.command.index === 0)
           return this.acknowledgeEscalation(origin);
+        if (action.command.type === 'acknowledge-incidents' && this.options.input.isTTY)
+          return this.acknowledgeListed(origin);
         // Joining a room that the user is already in logs no event, so print a notice that the current room has changed.
         if (action.command.type === 'join' && this.options.input.isTTY)
           this.output.write(this.options.format.switched(action.command.room));
@@ -266,6 +270,14 @@ class Headless {
     });
   }
 
+  private acknowledgeListed({ id, line }: Origin): void {
+    const { diskEvents = [] } = this.confirming ?? {};
+    this.confirming = undefined;
+    if (diskEvents.length === 0) this.complain(NO_DISK_EVENT_LISTED);
+    for (const [at, shown] of diskEvents.entries())
+      this.post({ type: 'acknowledge-incident', shown }, { id: id || `disk event ${line}.${at}`, line });
+  }
+
   private post(command: Command, { id, line }: Origin): void {
     if (command.type === 'join') this.room = command.room;
     this.client.post(command, id, line);
@@ -274,6 +286,7 @@ class Headless {
 
   private onEvent(event: ClientEvent): void {
     this.noteState(event);
+    if (this.confirming) this.confirming.diskEvents ??= diskEventsListedIn(event);
     if (this.escalations?.take(event)) return this.maybeClose();
     if (event.type === 'answer' && event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
     if (event.type === 'answer' && event.what === 'levels') {

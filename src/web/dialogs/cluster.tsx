@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { dateTimeOf } from '#local-times';
-import { DISK_EVENT_PREFIX } from '../../chat/values/disk-events';
+import { shownDiskEvents } from '../../chat/values/disk-events';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
 import { counted, formatDuration } from '../../lib/format';
@@ -46,6 +46,13 @@ export function Servers() {
   const { requests } = useDialogContext().chat;
   if (!summary) return <Placeholder refusal={refusal} />;
   const { servers, server: connectedTo } = cluster;
+  const diskEvents = shownDiskEvents([{ alerts: notices }]);
+  const acknowledge = async () => {
+    const outcomes = await Promise.all(
+      diskEvents.map((shown) => requests.post({ type: 'acknowledge-incident', shown })),
+    );
+    return outcomes.find(({ type }) => type === 'error');
+  };
   return (
     <>
       <DialogHeader {...summary} />
@@ -55,9 +62,9 @@ export function Servers() {
         {notices.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
         ))}
-        {notices.some((text) => text.startsWith(DISK_EVENT_PREFIX)) && (
+        {diskEvents.length > 0 && (
           <Entry title="Disk events stay here until an admin acknowledges them">
-            <Button label="Acknowledge" action={() => requests.post({ type: 'acknowledge-incidents' })} />
+            <Button label="Acknowledge" action={acknowledge} />
           </Entry>
         )}
       </Group>

@@ -156,9 +156,33 @@ describe('the input', () => {
   );
 });
 
-test('/cluster acknowledge is confirmed once the servers have accepted it', () => {
-  const client = TestClient.online().enter('/cluster acknowledge');
-  expect(client.notices).toEqual([]);
-  client.hear({ type: 'ack', id: '1', seq: 2, position: 9, round: 9 });
-  expect(client.notices).toEqual(['the disk events are acknowledged']);
+describe('/cluster acknowledge', () => {
+  const typed = '/cluster acknowledge';
+  const health = (...alerts: string[]) =>
+    ({ type: 'answer', what: 'health', args: {}, rows: [{ lastBackup: 0, alerts }] }) as const;
+
+  test('first lists the disk events, and acknowledges only those when it is entered again', () => {
+    const client = TestClient.online();
+    expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'health' } }]);
+    client.answer('review', health('Incident: one.', 'A disk is full.', 'Incident: two.'));
+    expect(client.notices.join()).toMatch(/Incident: one.*enter it again/s);
+    expect(client.enter(typed).effects()).toMatchObject([
+      { command: { type: 'acknowledge-incident', shown: 'Incident: one.' } },
+      { command: { type: 'acknowledge-incident', shown: 'Incident: two.' } },
+    ]);
+    expect(client.notices.join()).not.toContain('are acknowledged');
+    client.hear({ type: 'ack', id: '2', seq: 3, position: 9, round: 9 });
+    expect(client.notices.at(-1)).toBe('the listed disk events are acknowledged');
+    expect(client.enter(typed).effects()).toMatchObject([{ query: { what: 'health' } }]);
+  });
+
+  test.each([health(), { type: 'error', code: 'not-found', message: 'only admins may' } as const])(
+    'sends nothing if the $type has listed no disk event',
+    (answer) => {
+      const client = TestClient.online().enter(typed).answer('review', answer);
+      client.effects();
+      expect(client.enter(typed).effects()).toEqual([]);
+      expect(client.notices.at(-1)).toContain('no disk event');
+    },
+  );
 });

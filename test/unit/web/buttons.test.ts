@@ -90,7 +90,7 @@ const PUSHES = 'they follow from the switch for notifications';
 
 /** The chat commands that no dialog sends, each with the reason. */
 const NOT_SENT: Readonly<Record<string, string>> = {
-  'acknowledge-incident': 'synod acknowledge sends it for each incident that it prints',
+  'acknowledge-incidents': 'it would also acknowledge a disk event that the admin has not seen',
   ...{ messages: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
   ...{ pin: TALKING, unpin: TALKING, follow: TALKING, 'read-thread': TALKING },
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },

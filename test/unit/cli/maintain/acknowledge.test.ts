@@ -2,7 +2,7 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { openDiskEvents } from '../../../../src/chat/features/alerts/disk-events';
-import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
+import { VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import type { DiskEvent } from '../../../../src/chat/values/disk-events';
 import { asAdmin } from '../../../../src/cli/chat/admin-session';
 import { targetOf } from '../../../../src/cli/chat/target';
@@ -26,13 +26,8 @@ jest.mock('../../../../src/cli/common/context', () => ({
 const loss = (text: string): DiskEvent => ({ id: text, kind: 'loss', text });
 
 /** Creates a chat whose log records the data loss `one`, and mocks the environment of the command on a server's host. */
-function setUp({
-  version = VERSION_0_6,
-  user = ALICE,
-  afterQuery = [] as DiskEvent[],
-  shown = [] as DiskEvent[],
-} = {}) {
-  const world = World.withTwo({}, version).governedBy(ALICE);
+function setUp({ user = ALICE, afterQuery = [] as DiskEvent[], shown = [] as DiskEvent[] } = {}) {
+  const world = World.withTwo({}, VERSION_0_6).governedBy(ALICE);
   const log = (diskEvent: DiskEvent) => world.apply({ type: 'incident', ...diskEvent });
   const open = () => openDiskEvents(world.state, world.timeMs);
   log(loss('one'));
@@ -42,7 +37,6 @@ function setUp({
     return rows ? { type: 'answer', rows } : { type: 'error', code: 'not-found', message: 'only admins may see it' };
   };
   const post = async (command: Command) => {
-    if (command.type === 'acknowledge-incident' && version < VERSION_0_6) return { type: 'error', code: 'upgrading' };
     const [code] = verdicts(world.does(user, command));
     return code === 'ok' ? { type: 'ack' } : { type: 'error', code };
   };
@@ -55,7 +49,6 @@ function setUp({
     session: { post },
     query: () => done(sendQuery()),
     done,
-    inTime: (answer: unknown) => answer,
   };
   jest.mocked(print).mockClear();
   jest.mocked(asAdmin).mockImplementation((_, __, work) => work(session as never));
@@ -64,14 +57,11 @@ function setUp({
   return { open, printed: () => jest.mocked(print).mock.calls.flat() };
 }
 
-test.each([VERSION_0_5, VERSION_0_6])(
-  'synod acknowledge acknowledges and prints a logged data loss under protocol version %i',
-  async (version) => {
-    const { open, printed } = setUp({ version });
-    await acknowledge({});
-    expect([printed(), open()]).toEqual([['acknowledged: one.'], []]);
-  },
-);
+test('synod acknowledge acknowledges and prints a logged data loss', async () => {
+  const { open, printed } = setUp();
+  await acknowledge({});
+  expect([printed(), open()]).toEqual([['acknowledged: one.'], []]);
+});
 
 test("a disk event that is logged after the command's query is neither acknowledged nor printed", async () => {
   const { open, printed } = setUp({ afterQuery: [loss('two')] });

@@ -1,7 +1,9 @@
 /** Input, output and exit status of --plain and --json, against a model of a cluster. */
 import { PassThrough, Readable, Writable } from 'node:stream';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
+import { Client } from '../../../../src/client/session/client';
 import type { ErrorEvent } from '../../../../src/client/session/events';
+import { ClientSession } from '../../../../src/client/session/session';
 import { thisMachine } from '../../../../src/lib/machine';
 import { keyText } from '../../../../src/lib/signer';
 import { jsonFormat, plainFormat } from '../../../../src/terminal/headless/formats';
@@ -183,6 +185,32 @@ test("a typed /delete-room deletes the room's messages only after it is entered 
   expect((await ended).status).toBe(0);
   const requested = /^this would delete .*30\d messages.*Nothing was changed: enter it again to confirm$/;
   expect(told).toEqual([expect.stringMatching(requested), expect.stringMatching(requested)]);
+});
+
+test('at a terminal, /cluster acknowledge sends only the disk events that it has listed, unless the servers are too old for that', async () => {
+  const input = Object.assign(new PassThrough(), { isTTY: true });
+  const ended = run(input);
+  await settle();
+  const sendQuery = jest.spyOn(Client.prototype, 'sendQuery').mockReturnValue();
+  const post = jest.spyOn(ClientSession.prototype, 'post').mockReturnValue([]);
+  const hear = (event: object) => Reflect.get(Client.prototype, 'emit').call(sendQuery.mock.contexts[0], event);
+  const enter = () => input.write('/cluster acknowledge\n') && settle();
+  try {
+    await enter();
+    expect(post).not.toHaveBeenCalled();
+    hear({ type: 'answer', what: 'health', args: {}, rows: [{ lastBackup: 0, alerts: ['Incident: one.'] }] });
+    await enter();
+    hear({ type: 'error', code: 'upgrading', message: '', id: post.mock.calls[0]?.[1] });
+    await enter();
+    expect(post.mock.calls.map(([command]) => command)).toEqual([
+      { type: 'acknowledge-incident', shown: 'Incident: one.' },
+      { type: 'acknowledge-incidents' },
+    ]);
+  } finally {
+    jest.restoreAllMocks();
+    input.end();
+  }
+  expect((await ended).status).toBe(0);
 });
 
 test('input lines are still posted to a renamed room, even if another room takes its old name', async () => {
