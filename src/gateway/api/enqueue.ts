@@ -1,5 +1,6 @@
 /** `POST /v2/enqueue`: PagerDuty's Events API v2. The `routing_key` in the body is a webhook's secret. */
 
+import { attempt } from '../../lib/attempt';
 import { hexOf } from '../../lib/format';
 import { type Callers, REQUEST_BYTES } from '../http/callers';
 import { decodeText } from '../http/charset';
@@ -14,7 +15,8 @@ import { webhookError } from './webhooks';
 
 /** The maximum size of an event. It is PagerDuty's limit, which senders such as Alertmanager respect. */
 const MAX_EVENT_BYTES = 512 * 1024;
-const ROUTING_KEY = /^"routing_key"\s*:\s*"([^"]*)"/;
+/** Matches the field and captures its JSON string. JSON allows an escape for any character, also in a field's name. */
+const ROUTING_KEY = new RegExp(String.raw`^"${'routing_key'.replace(/./g, plainOrEscaped)}"\s*:\s*("(?:[^"\\]|\\.)*")`);
 const NO_KEY = "send a JSON object with a webhook's secret as 'routing_key'";
 
 /** Handles one PagerDuty event by posting it as an alert. @throws HttpError, SchemaError */
@@ -45,13 +47,19 @@ function routingKeyIn(json: string): string | undefined {
   for (let at = 0; at < json.length; at += 1) {
     const character = json[at];
     const found = character === '"' && !isInString && depth === 1 && ROUTING_KEY.exec(json.slice(at));
-    if (found) return found[1];
+    if (found) return attempt(() => JSON.parse(found[1] as string));
     if (character === '\\') at += 1;
     else if (character === '"') isInString = !isInString;
     else if (character === '{' && !isInString) depth += 1;
     else if (character === '}' && !isInString) depth -= 1;
   }
   return undefined;
+}
+
+/** A pattern for an ASCII letter or its JSON escape, whose hexadecimal digits may have either case. */
+function plainOrEscaped(letter: string): string {
+  const hex = letter.charCodeAt(0).toString(16);
+  return String.raw`(?:${letter}|\\u00${hex.replace(/[a-f]/, (digit) => `[${digit}${digit.toUpperCase()}]`)})`;
 }
 
 /** Formats an error as PagerDuty does, which also reports an unknown routing key as an invalid event (400). */

@@ -284,6 +284,20 @@ describe('a webhook that receives alerts from a monitoring system', () => {
       expect([(await scene.texts())[0], await open()]).toEqual([expect.stringContaining('Blip'), []]);
     }));
 
+  test('accepts a routing key whose name or value is written with JSON escapes, and refuses an invalid escape', () =>
+    withPrograms(async (scene) => {
+      const escaped = (text: string) => text.replace(/./g, (one) => `\\u00${one.charCodeAt(0).toString(16)}`);
+      const statuses = [];
+      for (const field of [
+        `"routing_key":"${escaped(scene.webhookPath.replace('/hooks/', ''))}"`,
+        `"${escaped('routing_key')}":"TOKEN"`,
+        '"routing\\u005Fkey":"TOKEN"',
+        '"routing_key":"TOKEN\\x"',
+      ])
+        statuses.push((await monitorOf(scene).enqueue(`{${field},"event_action":"resolve","dedup_key":"k"}`))[0]);
+      expect(statuses).toEqual([202, 202, 202, 400]);
+    }));
+
   test('posts all cards of an alert storm before a message that was sent after it', () =>
     withPrograms(async (scene) => {
       const { webhook, texts } = scene;
