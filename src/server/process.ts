@@ -116,6 +116,7 @@ class ServerProcess implements RunningServer {
   private readonly peerCodec;
   private readonly clientCodec;
   private readonly warnOfBadInput: (text: string) => void;
+  private readonly logPasskeyError: (text: string) => void;
   private readonly requests: PeerRequests;
   private readonly hostCheck = new HostCheck(() => this.options.checkHost?.());
   /** Addresses that were not reached yet, by the name of the process that should be there. */
@@ -145,6 +146,7 @@ class ServerProcess implements RunningServer {
   ) {
     const { config, storage, machine } = options;
     this.warnOfBadInput = warnEvery(1000, options.log, machine.clock);
+    this.logPasskeyError = warnEvery(60_000, { ...options.log, warn: options.log.error }, machine.clock);
     this.peerCodec = createPeerCodec(config.cluster, options.maxVersion);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the peer's request timeout, so that the peer can retry once before it gives up.
@@ -292,7 +294,9 @@ class ServerProcess implements RunningServer {
         break;
       case 'verify':
         void verify(effect.assertion)
-          .catch((error) => log.error(`cannot verify a passkey; restart this server if Synod was upgraded: ${error}`))
+          .catch((error) =>
+            this.logPasskeyError(`cannot verify a passkey; restart this server if Synod was upgraded: ${error}`),
+          )
           .then((isValid) => this.perform(this.core.onVerified(effect.login, isValid === true)));
         break;
       case 'raiseFormat':
