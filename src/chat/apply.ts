@@ -22,12 +22,15 @@ import { applyRescue, ErasedPeople } from './features/accounts/people';
 import { applyDiskEvent } from './features/alerts/disk-events';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
+import { watchDeletion } from './features/alerts/open-work';
+import { switchPagingRules } from './features/alerts/paging-of-0.5';
 import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
 import { eraseInviteeAddresses } from './features/notifications/mail-state';
 import { applyActive } from './features/notifications/push';
-import { onPosted } from './features/notifications/urgent';
+import { watchCoverage } from './features/on-call/coverage';
+import { onPosted } from './features/on-call/urgent';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
 import { applyExpire } from './features/programs/locks';
 import { notify, withParent } from './notify';
@@ -77,10 +80,12 @@ export function applyBatch(application: Application, batch: Batch): void {
  * Converts the state for a new protocol version, and triggers an erasure in this round. The erasure makes each server write a snapshot and
  * delete all earlier rounds and snapshots, so that it never has to replay them with the old version's rules (ADR 26).
  */
-function onVersionSwitch({ state }: Application, from: number): void {
+function onVersionSwitch(application: Application, from: number): void {
+  const { state } = application;
   state.unerased.hasCopies = true;
   if (from >= VERSION_0_6) return;
   markEarlierAdmins(state);
+  switchPagingRules(application);
   // Version 0.5.0 did not delete the e-mail addresses of invited people when it erased them, so delete those now.
   if (state.table(ErasedPeople).size > 0) eraseInviteeAddresses(state);
 }
@@ -361,8 +366,36 @@ function applyCommand(
       onPosted(application, session.person, 'urgent' in one && one.urgent);
     return refusal;
   };
-  if (command.type === 'once') return applyOnce(request, command, run);
-  return command.type === 'advance' ? applyAdvance(request, command, run) : run(command);
+  const runWatched = (one: PlainCommand): Result => {
+    const finish = state.isEnabled(VERSION_0_6) ? watchPaging(request, one.type) : undefined;
+    const refusal = run(one);
+    if (!refusal) finish?.();
+    return refusal;
+  };
+  if (command.type === 'once') return applyOnce(request, command, runWatched);
+  return command.type === 'advance' ? applyAdvance(request, command, runWatched) : runWatched(command);
+}
+
+/** The commands that can change whom a webhook pages: all about accounts and credentials, and these. */
+const COVERAGE_COMMANDS: ReadonlySet<string> = new Set([
+  ...ACCOUNT_COMMANDS,
+  ...CREDENTIAL_COMMANDS,
+  ...([
+    'set-group',
+    'set-group-fallback',
+    'unsubscribe',
+    'leave',
+    'kick',
+    'silence',
+    'mute',
+    'set-moderator',
+  ] satisfies PlainCommand['type'][]),
+]);
+
+/** Returns what must follow a command of this type, so that it ends no page unnoticed (ADR 100). */
+function watchPaging(request: Request, type: PlainCommand['type']): (() => void) | undefined {
+  if (type === 'delete') return watchDeletion(request.application, request.checked);
+  return COVERAGE_COMMANDS.has(type) ? watchCoverage(request) : undefined;
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {

@@ -99,7 +99,10 @@ export class ChatMachine extends ChatState {
   apply(round: number, batch: Batch): Applied {
     for (const table of this.tables) table.beginRound();
     // Ignore a small step back in time, caused by clock skew between leaders. A larger one is the correction of wrong clocks.
-    this.time = batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time);
+    const isSetBack = batch.time < this.time - LEADERS_DIFFER_MS;
+    const passedMs = Math.max(0, batch.monotonicTime - this.monotonicTime);
+    if (isSetBack) this.trigger('clockSetBack', this.time + passedMs - batch.time);
+    this.time = isSetBack ? batch.time : Math.max(this.time, batch.time);
     this.monotonicTime = Math.max(this.monotonicTime, batch.monotonicTime);
     const application = this.newApplication(round, this.time, this.monotonicTime);
     applyBatch(application, batch);

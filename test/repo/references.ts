@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { z } from 'zod';
 import { MAX_EXPORTS } from '../../src/chat/features/accounts/exports';
 import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
-import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/state/alerts';
+import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/values/alerts';
 import { JOIN_LINKS, URGENT_PER_HOUR } from '../../src/chat/values/limits';
 import { commandLine } from '../../src/cli/program';
 import { COMMANDS, helpOf } from '../../src/client/commands/table';

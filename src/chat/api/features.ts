@@ -24,16 +24,17 @@ import { messageChanges } from '../features/messages/message-changes';
 import { messages } from '../features/messages/messages';
 import { pins } from '../features/messages/pins';
 import { reactions } from '../features/messages/reactions';
-import { channels } from '../features/notifications/channels';
 import { inbox } from '../features/notifications/inbox';
 import { notifications } from '../features/notifications/levels';
 import { push } from '../features/notifications/push';
 import { readMarkers } from '../features/notifications/read-markers';
 import { reminders } from '../features/notifications/reminders';
 import { threads } from '../features/notifications/threads';
-import { unreachable } from '../features/notifications/unreachable';
-import { urgent } from '../features/notifications/urgent';
-import { userGroups } from '../features/notifications/user-groups';
+import { channels } from '../features/on-call/channels';
+import { paging } from '../features/on-call/paging';
+import { unreachable } from '../features/on-call/unreachable';
+import { urgent } from '../features/on-call/urgent';
+import { userGroups } from '../features/on-call/user-groups';
 import { lookups } from '../features/profiles/lookups';
 import { nicks } from '../features/profiles/nicks';
 import { profiles } from '../features/profiles/profiles';
@@ -96,4 +97,5 @@ export const FEATURES = [
   alerts,
   personExports,
   lockedOut,
+  paging,
 ] as const;

@@ -1,6 +1,6 @@
 /**
  * The state of escalations: whom each urgent message has paged, and when its next step is due (ADR 81).
- * features/notifications/urgent.ts changes this state, and the rules for notifications read it.
+ * features/on-call/urgent.ts changes this state, and the rules for notifications read it.
  */
 
 import { count, listOf, type Of, oneOf, record, text } from '../../lib/schema';

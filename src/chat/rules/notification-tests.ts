@@ -1,6 +1,6 @@
 /**
  * The results of the test notifications that people send to their own contact methods (ADR 82).
- * features/notifications/channels.ts starts a test.
+ * features/on-call/channels.ts starts a test.
  */
 
 import { count, listOf, record } from '../../lib/schema';

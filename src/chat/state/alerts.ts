@@ -4,32 +4,29 @@
  */
 
 import { count, flag, type Of, oneOf, optional, record, text, textTo } from '../../lib/schema';
-import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, Severity } from '../values/alerts';
+import {
+  alertKey,
+  MAX_ALERT_CARDS,
+  MAX_ALERT_KEY_UNITS,
+  MAX_ALERT_LABEL_UNITS,
+  MAX_ALERTS,
+  Severity,
+  SUMMARY_FACTOR,
+} from '../values/alerts';
 import { Card, maxCardBytes } from '../values/cards';
 import { VERSION_0_5 } from '../values/cluster';
 import { DAY_MS, HOUR_MS } from '../values/limits';
 import { PageRecipients } from '../values/urgency';
+import { PagingCards, TrackedAlerts } from './paging';
 import { maxRoomKeyUnits } from './rooms';
 import { messageKey, table } from './table';
 
-/** How many alerts and cards are remembered, for one person with their bots and for the cluster. */
-export const MAX_ALERTS = { ofOne: 8192, ofAll: 200_000 } as const;
-export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
-/**
- * The limits on the number of cards are higher by this factor for summary cards. A summary card counts the alerts that
- * get no card of their own, so there must still be space for it when the ordinary limit is reached.
- */
-export const SUMMARY_FACTOR = 1.25;
 /** For how long a resolved alert is remembered, so that a late event does not reopen it. */
 export const REMEMBERED_MS = DAY_MS;
 /** An alert that fires again within this time keeps its card. */
 export const FLAPPING_MS = HOUR_MS;
 /** The `cardKey` of the card that counts the alerts which get no card of their own. */
 export const SUMMARY = '';
-
-export function alertKey(author: number, room: string, key: string): string {
-  return `${author} ${room} ${key}`;
-}
 
 const Alert = record({
   author: count,
@@ -72,6 +69,7 @@ export const Alerts = table('monitorAlerts', {
   expiresAt: ({ endedAt }) => (endedAt === undefined ? undefined : endedAt + REMEMBERED_MS),
   sweepDelayMs: () => HOUR_MS,
   message: (row) => row,
+  onDelete: ({ author, room, key }, state) => state.table(TrackedAlerts).delete(alertKey(author, room, key)),
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
   since: VERSION_0_5,
 });
@@ -95,11 +93,8 @@ const AlertCard = record({
   /** When its message was posted or last edited. */
   shownAt: count,
   resolvedAt: optional(count),
+  /** Only the rules of 0.5.0 use these: when the card last paged, and the recipients of a page that is held back. */
   calledAt: optional(count),
-  /**
-   * The recipients of a page that is being held back. They are paged as soon as that is allowed, unless they first
-   * acknowledge another alert of the same sender.
-   */
   held: optional(PageRecipients),
   /** Whether the card has changes that its message does not show yet. Only summary cards delay their updates. */
   isBehind: flag,
@@ -140,11 +135,12 @@ export const AlertCards = table('alertCards', {
   expiresAt: ({ resolvedAt }) => (resolvedAt === undefined ? undefined : resolvedAt + FLAPPING_MS),
   sweepDelayMs: () => HOUR_MS,
   message: (row) => row,
+  onDelete: ({ author, room, cardKey }, state) => state.table(PagingCards).delete(alertKey(author, room, cardKey)),
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
   since: VERSION_0_5,
 });
 
-/** For each bot or webhook, the group that its alerts page if they have at least this severity. */
+/** For each bot or webhook, the group that its alerts page if they have at least this severity. The author 0 is Synod. */
 export const AlertGroups = table('alertGroups', {
   row: record({ author: count, group: count, severity: Severity }),
   key: ({ author }) => String(author),

@@ -32,6 +32,8 @@ export interface TriggerArguments {
   messageDeleted: [message: MessageId];
   /** Retention, or the deletion of the room, has deleted this message and all before it. */
   historyDeleted: [last: MessageId];
+  /** The log's wall clock was set back by this many milliseconds. */
+  clockSetBack: [ms: number];
   /** An import, which bypasses commands, added an event about a message. An author without an account is 0. */
   eventImported: [
     event: { readonly kind: string; readonly author: number },

@@ -31,6 +31,26 @@ export function isAtLeast(severity: Severity, threshold: Severity): boolean {
   return SEVERITIES.indexOf(severity) >= SEVERITIES.indexOf(threshold);
 }
 
+/** How many alerts and cards are remembered, for one person with their bots and for the cluster. */
+export const MAX_ALERTS = { ofOne: 8192, ofAll: 200_000 } as const;
+export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
+/**
+ * The limits on the number of cards are higher by this factor for summary cards. A summary card counts the alerts that
+ * get no card of their own, so there must still be space for it when the ordinary limit is reached.
+ */
+export const SUMMARY_FACTOR = 1.25;
+/**
+ * The keys of two alerts that no monitor reports. The first is that of a test alert, and of its card. The second stands
+ * for all alerts of a webhook that could not be stored.
+ */
+export const TEST_KEY = 'synod-test';
+export const OVERFLOW_KEY = '';
+
+/** The key of an alert or a card in its table. `author` is a numeric ID, and `room` a room's key. */
+export function alertKey(author: number, room: string, key: string): string {
+  return `${author} ${room} ${key}`;
+}
+
 export const MAX_ALERT_KEY_UNITS = 255;
 export const MAX_ALERT_LABEL_UNITS = 200;
 export const MAX_ALERTS_IN_REPORT = 500;
@@ -88,6 +108,8 @@ const STATUS_FIELDS = {
    * alerts.
    */
   listed: optional(listOf(ListedAlert, MAX_LISTED_ALERTS)),
+  /** The log position at which the card got this state. An acknowledgement names it, to cover only what was shown. */
+  revision: optional(count),
 };
 export const AlertStatus: Schema<AlertStatus> = nested(STATUS_FIELDS);
 

@@ -73,12 +73,19 @@ export const MAX_IN_USER_GROUP = 512;
 export const MAX_USER_GROUP_MANAGERS = 16;
 /**
  * The default delay before an unacknowledged urgent message also pages a group's fallback group. The maximum delay leaves
- * the fallback group time to answer, because paging stops after an hour.
+ * the fallback group time to answer, because an urgent message stops paging after an hour.
  */
 export const DEFAULT_FALLBACK_MINUTES = 15;
 export const MAX_FALLBACK_MINUTES = 55;
 /** The recipients of an unacknowledged urgent message are paged again at this interval, for an hour. */
 export const URGENT_REPEAT_MS = 5 * MINUTE_MS;
+/** How many new alert cards of one webhook page at once. Further ones are combined into a page every two minutes. */
+export const PROMPT_PAGES = 3;
+/** An acknowledged alert pages again if it is reported this long after the acknowledgement. A webhook can change the time. */
+export const DEFAULT_EXPIRY_MINUTES = 4 * 60;
+export const MIN_EXPIRY_MINUTES = 10;
+/** The longest snooze, and the longest time for which an acknowledgement can be set to last. */
+export const MAX_SNOOZE_MINUTES = 7 * 24 * 60;
 /** The maximum number of people that one step of an escalation pages. */
 export const MAX_PAGED = 64;
 /**

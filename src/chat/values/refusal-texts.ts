@@ -260,6 +260,9 @@ export const REFUSAL_TEXTS = {
       `${nick} ${isHeld ? 'holds' : 'waits for'} ${lock}; only they or an admin can unlock it`,
     'only-admins': (action: Action) => `only admins may ${ACTIONS[action]}`,
     'only-group-managers': (name: string) => `only admins and its managers may change @${name}; ask an admin`,
+    'only-managers-page': (name: string) =>
+      `only admins and the managers of @${name} may change what pages that group; ask an admin`,
+    'guest-not-paged': () => 'a guest may respond only to what has paged them; ask a member',
     'only-moderators': (action: Action, room: string, moderators: Names) =>
       `only moderators of #${room} (${listed(moderators)}) may ${ACTIONS[action]}`,
     'no-invitations': (nick: string) =>
@@ -320,6 +323,7 @@ export const REFUSAL_TEXTS = {
   'no-such-group': { 'no-such-group': (name: string) => hinted(`there is no group @${name}`, '/groups lists them') },
   'no-such-message': {
     'not-an-alert': (index: number) => `message ${index} is not an open alert`,
+    'alert-pages-nobody': (index: number) => `message ${index} has no open alert that pages anybody`,
     'not-urgent': (index: number) => `message ${index} is not an urgent message that can be acknowledged`,
     'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
     'not-kept-for-later': () => 'you have not saved that message for later',
@@ -373,6 +377,18 @@ export const REFUSAL_TEXTS = {
     'beyond-chat-retention': (limit: string) => `this chat keeps no message longer than ${limit}; choose that or less`,
     'group-gets-alerts': (name: string, nick: string) =>
       `cannot delete @${name}, because alerts from ${nick} are routed to that group; route them elsewhere first`,
+    'outsider-on-call': (nick: string, sender: string) =>
+      `${nick} would be on call for ${sender}, but could not read its room; add ${nick} to that room first`,
+    'room-gets-pages': (room: string, sender: string) =>
+      `that would end the pages of ${sender}, which reports to #${room}; an admin must turn its paging off first`,
+    'webhook-pages': (nick: string, name: string) =>
+      hinted(`${nick} pages @${name}; an admin must turn that off first`, `/webhook alerts ${nick} off does it`),
+    'webhook-pages-nobody': (nick: string) =>
+      hinted(`the alerts of ${nick} page nobody`, `/webhook alerts ${nick} GROUP changes that`),
+    'webhook-cannot-report': (nick: string) =>
+      hinted(`${nick} cannot report alerts now`, `/webhook alerts ${nick} says why`),
+    'you-are-on-call': (name: string) =>
+      `you are on call in @${name}, and pages would no longer reach you; have somebody take over first`,
     'group-is-fallback': (name: string, of: string) =>
       `cannot delete @${name}, because it is the fallback group of @${of}; change that fallback first`,
     'not-a-manager': (nick: string) => `${nick} cannot manage a group; only members and bots can`,

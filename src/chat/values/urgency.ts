@@ -3,7 +3,8 @@
  * until one of them acknowledges it. Each change of state is an `urgency` event that refers to the message.
  */
 
-import { count, listOf, type Of, oneOf, optional, record, text, type ValuesOf } from '../../lib/schema';
+import { counted, formatDuration } from '../../lib/format';
+import { count, flag, listOf, type Of, oneOf, optional, record, text, type ValuesOf } from '../../lib/schema';
 import { MAX_MENTIONS } from './limits';
 
 /** The recipients of an urgent message: the numeric IDs of the people and groups that it pages. */
@@ -13,8 +14,8 @@ export type PageRecipients = Of<typeof PageRecipients>;
 export const URGENCY_DETAILS = {
   /**
    * `over-allowance`: nobody was paged, because the sender had reached the hourly limit. `no-recipient`: the message
-   * mentioned nobody to page. Two states apply only to alerts. `held`: other alerts of the same sender are already
-   * paging these people. `resolved`: the alert ended before anybody acknowledged it.
+   * mentioned nobody to page. Two states apply only to alerts. `held`: the card pages later, or as part of another
+   * card's page. `resolved`: the alerts that paged have ended before anybody acknowledged them.
    */
   state: oneOf(['waiting', 'acknowledged', 'unanswered', 'over-allowance', 'no-recipient', 'held', 'resolved']),
   /** In the state `waiting`: the numeric IDs of the people whom this step of the escalation has paged. */
@@ -29,6 +30,17 @@ export const URGENCY_DETAILS = {
   emptyGroups: optional(listOf(text)),
   /** The numeric ID of the person who acknowledged the message. The event's `nick` is that person's nick. */
   byPerson: optional(count),
+  /** In the state `acknowledged`: set if the alerts are snoozed, to the snooze's end in milliseconds since the epoch. */
+  until: optional(count),
+  /** In the state `waiting` of an alert: the log position of the page, which an acknowledgement names. */
+  revision: optional(count),
+  /** In the state `waiting` of an alert: how many alerts on other cards the page covers too. */
+  more: optional(count),
+  /** In the state `waiting` of an alert: set if nobody in the groups can be reached, so that the admins are paged. */
+  toAdmins: optional(flag),
+  /** In the state `held`: the index of the card whose page covers this one, or else when this card pages. */
+  carrier: optional(count),
+  dueAt: optional(count),
 };
 export type UrgencyDetails = ValuesOf<typeof URGENCY_DETAILS>;
 
@@ -36,8 +48,9 @@ export type UrgencyDetails = ValuesOf<typeof URGENCY_DETAILS>;
 export type Urgency = UrgencyDetails & { readonly nick: string; readonly time: number };
 
 /** Whether somebody can still acknowledge the message. */
-export function isOpen(urgency: Pick<Urgency, 'state'> | undefined): boolean {
-  return urgency?.state === 'waiting' || urgency?.state === 'unanswered';
+export function isOpen(urgency: Pick<Urgency, 'state' | 'carrier' | 'dueAt'> | undefined): boolean {
+  const { state, carrier, dueAt } = urgency ?? {};
+  return state === 'waiting' || state === 'unanswered' || (carrier ?? dueAt) !== undefined;
 }
 
 /**
@@ -45,9 +58,14 @@ export function isOpen(urgency: Pick<Urgency, 'state'> | undefined): boolean {
  * @param whom the names of the paged people; by default, their number
  */
 export function formatUrgency(
-  { state, called = [], leftOut, fallbacks = [], emptyGroups = [], nick }: Omit<Urgency, 'time'>,
-  whom = `${called.length} ${called.length === 1 ? 'person' : 'people'}`,
+  urgency: Omit<Urgency, 'time'> & { readonly time?: number | undefined },
+  whom = `${urgency.called?.length ?? 0} ${urgency.called?.length === 1 ? 'person' : 'people'}`,
 ): string {
+  const { state, called = [], leftOut, fallbacks = [], emptyGroups = [], nick, time = 0 } = urgency;
+  const { until, more, toAdmins, carrier, dueAt } = urgency;
+  if (until !== undefined) return `snoozed by ${nick} for ${formatDuration(until - time)}`;
+  if (carrier !== undefined) return `paging together with message ${carrier}`;
+  if (dueAt !== undefined) return `not acknowledged; pages within ${formatDuration(dueAt - time)}`;
   if (state === 'acknowledged') return `acknowledged by ${nick}`;
   if (state === 'unanswered') return 'unanswered';
   if (state === 'resolved') return 'resolved before anybody acknowledged it';
@@ -60,6 +78,8 @@ export function formatUrgency(
     leftOut ? `${leftOut} more are not paged, as that would be too many` : [],
     emptyGroups.length > 0 ? `${names(emptyGroups)} paged nobody` : [],
     fallbacks.length > 0 ? `escalated to ${names(fallbacks)}` : [],
+    toAdmins ? 'nobody on call can be reached, so the admins are paged' : [],
+    more ? `acknowledging it also covers ${counted(more, 'more alert')}` : [],
   ]
     .flat()
     .join('; ');

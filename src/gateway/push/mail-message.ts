@@ -63,6 +63,6 @@ export function mailMessage(mail: DueMail, baseLink: string, code: string): Mail
     return written(`${first.tag}.${notes.at(-1)?.tag}`, subject, ...entries, footer);
   }
   const subject = ['Urgent', first.title, first.body].filter(Boolean).join(': ');
-  const advice = 'Open the link, and acknowledge the message. Until somebody does, it is repeated for up to an hour.';
+  const advice = 'Open the link, and acknowledge the message. Until somebody does, it is repeated.';
   return { ...written(`${first.tag}.${time}`, subject, ...entries, advice, footer), thread: `${id}.${first.tag}` };
 }

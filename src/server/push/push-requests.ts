@@ -47,6 +47,7 @@ import type { ServerContext } from '../state/context';
 import { presentViewOf } from '../state/delivery';
 import { dueTransactionalMails, emptyMail, kindOf, mailedWith, mailOf } from './mails';
 import { type Due, dueOf, endedNotification, escalationIn, isLost } from './next-push';
+import { asPage } from './pages';
 import { findNotifications, notifyingRanges } from './recipients';
 
 /** The maximum number of pushes in one response. */
@@ -340,7 +341,7 @@ export class PushRequests {
         due.notifications.map(({ position }) => position),
       );
     return mailOf(chat, subscriber.person, method, this.notificationsOf(chosen), (one) =>
-      messageOf(one, messages, shown),
+      messageOf(chat, one, messages, shown),
     );
   }
 
@@ -352,7 +353,7 @@ export class PushRequests {
     const push = { subscription: number, endpoint, p256dh, auth, form, person: owner, nick };
     if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
     const standIn = () => reminderStandIn(chat, due.notification, messages, shown);
-    const run = messageOf(due.notification, messages, shown) ?? standIn();
+    const run = messageOf(chat, due.notification, messages, shown) ?? standIn();
     const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
     if (!run) return { ...push, message: [], ended };
     const { isReminder, time } = due.notification;
@@ -374,6 +375,7 @@ export class PushRequests {
 
 /** The message of a notification, with its text truncated; undefined if it is gone or unreadable. */
 function messageOf(
+  chat: ServerContext['chat'],
   { position }: PushNotification,
   messages: PushWork['messages'],
   shown: Filter,
@@ -381,7 +383,8 @@ function messageOf(
   const stored = messages.get(position);
   const run = stored && shown([stored])[0];
   if (!run || run.position > position || !isPostedMessage(run) || run.kind === 'deleted') return undefined;
-  return { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
+  const page = asPage(chat, run);
+  return { ...page, texts: Texts.of([clipped(page.texts.at(0), MESSAGE_UNITS)]) };
 }
 
 /**

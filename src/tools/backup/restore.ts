@@ -8,6 +8,7 @@
 
 import { recordBackup } from '../../chat/features/alerts/health-notices';
 import { Terminals } from '../../chat/features/credentials/terminals';
+import { forgetPages } from '../../chat/features/on-call/paging';
 import { Locks } from '../../chat/features/programs/locks';
 import { IdentityProvider, signInRules } from '../../chat/rules/identity-state';
 import { Credentials } from '../../chat/state/credentials';
@@ -122,12 +123,13 @@ export async function restoreInto(
   }
 }
 
-/** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes and locks. */
+/** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes, locks and pages of alerts. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.logId = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex(), chat.logId);
   chat.cluster = newCluster(chat.cluster.version);
   const application = chat.newApplication(round, chat.time, chat.monotonicTime);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
+  forgetPages(chat);
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const row of chat.table(Credentials).rows()) if (row.usesLeft !== undefined) chat.revoke(row);
   chat.table(Terminals).deleteAll(chat.table(Terminals).rows());

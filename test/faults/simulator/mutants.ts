@@ -532,12 +532,12 @@ export const mutants: readonly Mutant[] = [
     to: '',
   }),
   mutant('missed-steps-are-made-up', {
-    path: 'src/chat/features/notifications/urgent.ts',
+    path: 'src/chat/features/on-call/urgent.ts',
     from: 'now + URGENT_REPEAT_MS - ((now - postedAt) % URGENT_REPEAT_MS)',
     to: 'row.dueAt + URGENT_REPEAT_MS - ((row.dueAt - postedAt) % URGENT_REPEAT_MS)',
   }),
   mutant('the-last-acknowledgement-wins', {
-    path: 'src/chat/features/notifications/urgent.ts',
+    path: 'src/chat/features/on-call/urgent.ts',
     from: "if (row.state !== 'acknowledged') recordAcknowledgement",
     to: 'recordAcknowledgement',
   }),

@@ -9,6 +9,7 @@ import { announceStopped, forgetHiddenPast, isWorkingBot, ownedBy, removeStrayBo
 import { OwnBudgets } from '../../rules/budgets';
 import { command, type DateOf, feature, listed, type QueryContext, query, type Result } from '../../rules/feature';
 import { findPerson, refuseNick } from '../../rules/nicks';
+import { refuseWhilePaging, tellOnCall } from '../../rules/paging-rights';
 import {
   mayManageBot,
   notInRoom,
@@ -88,6 +89,7 @@ function giveToken(
   const secret = bot.role === 'webhook' ? 'URL' : 'token';
   const why = () => `${owner.nick} renewed it, and its sender needs the new ${secret}`;
   if (hadToken && bot.inviter !== owner.key) announceStopped(application, author, [bot], why);
+  if (hadToken) tellOnCall(application, bot.number, owner, `${bot.nick} cannot page you for now: ${why()}.`);
   lockOut(application, bot, refuse('token-renewed', owner.nick, bot.nick));
   state.trimRevoked(bot, KEPT_TOKENS);
   state.updatePerson(bot, { inviter: owner.key });
@@ -148,6 +150,9 @@ const removeBot = command('remove-bot', { nick: nameOrId }, (request, { nick }):
   const { application, state, actor, author } = request;
   const found = findPerson(state, nick);
   if (!found || found.state === 'removed' || !mayManageBot(state, actor, found)) return refuse('not-your-bot', nick);
+  // An admin is never refused, because removing a webhook whose URL has leaked protects the chat.
+  const refusal = state.actsAsAdmin(actor) ? undefined : refuseWhilePaging(state, found);
+  if (refusal) return refusal;
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 }).publish('remove a bot or webhook from its rooms, and revoke its token; its messages stay');
 

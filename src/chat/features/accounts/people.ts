@@ -32,6 +32,7 @@ import { event, feature, listed, type QueryContext, query } from '../../rules/fe
 import { addHostToken } from '../../rules/host-admin';
 import { exemptFromChecks, Identities, recoverIdentity } from '../../rules/identity-state';
 import { findPerson, findPresent, refuseNick } from '../../rules/nicks';
+import { handOverWebhooks, tellOnCall } from '../../rules/paging-rights';
 import { onlyAdminsMay, refuseCode } from '../../rules/preconditions';
 import { forget, forgetOverdue, hasOverdueAccounts } from '../../rules/temporary-accounts';
 import { hasAccess } from '../../rules/visibility';
@@ -169,6 +170,8 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   const { application, state, author } = request;
   if (isWorkingBot(state, person) && person.inviter !== request.person.key)
     announceStopped(application, author, [person], () => `${author.nick} removed it`);
+  tellOnCall(application, person.number, request.person, `${author.nick} has removed ${person.nick}, which paged you.`);
+  handOverWebhooks(application, person);
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
   const accounts = new Set([person.key, ...bots]);

@@ -4,8 +4,10 @@ import { counted, formatDuration } from '../../../lib/format';
 import { count, countFrom, countTo, flag, nameOrId, optional, text, withDefault } from '../../../lib/schema';
 import type { Application, Request } from '../../rules/application';
 import { usedByBudget } from '../../rules/budgets';
+import { UrgentMessages } from '../../rules/escalations';
 import { command, feature, listed, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
+import { tellOnCall } from '../../rules/paging-rights';
 import {
   mayManageBot,
   noSuchRoom,
@@ -15,16 +17,8 @@ import {
   roomScope,
 } from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
-import {
-  type AlertCard,
-  AlertCards,
-  AlertGroups,
-  Alerts,
-  alertKey,
-  MAX_ALERT_CARDS,
-  SUMMARY,
-  SUMMARY_FACTOR,
-} from '../../state/alerts';
+import { type AlertCard, AlertCards, AlertGroups, Alerts } from '../../state/alerts';
+import { PagingCards, PagingSettings } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
@@ -38,6 +32,7 @@ import {
   STALE_MS,
 } from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
+import { VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
 import { MAX_HEARTBEAT_SECONDS, MAX_STRING_BYTES, MIN_HEARTBEAT_SECONDS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
@@ -45,10 +40,14 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { clipped, refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
-import { dueEscalations, isPaging, pageOrHold } from './alert-pages';
+import { refuseChange, setAlertGroup } from '../on-call/paging';
+import { refuseResponder } from '../on-call/responses';
+import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
 import { byImportance, highestSeverity, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
-import { applyReport, resolveByHand, SUMMARY_MS, usedBy } from './reports';
+import { dueEscalations, pageOrHold } from './paging-of-0.5';
+import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
+import { acknowledgedTests, endTest, testAlert } from './test-alerts';
 
 // ---- Reporting and resolving --------------------------------------------------------------------------------------
 
@@ -70,24 +69,16 @@ function refuseReport({ limits }: ChatState, { alerts, card, cardKey }: AlertRep
   return refusal ?? (card && refuseCards([card], limits));
 }
 
-/**
- * Refuses an alert report if the sender has no summary card in the room, and the table of cards has no space for one. The summary card is
- * needed to count the alerts that exceed the limits. In practice, this happens only with alerts in very many rooms.
- */
-function refuseOneMoreRoom(state: ChatState, { number }: Person, room: string): Result {
-  const cards = state.table(AlertCards);
-  if (cards.has(alertKey(number, room, SUMMARY))) return undefined;
-  const { ofOne, ofAll } = MAX_ALERT_CARDS;
-  const isFull = usedBy(state, AlertCards, number) >= SUMMARY_FACTOR * ofOne || cards.size >= SUMMARY_FACTOR * ofAll;
-  return isFull ? refuse('too-many-alerts') : undefined;
-}
-
 const resolve = roomCommand('resolve-alert', { index: countFrom(1) }, (request, { index }, room): Result => {
   const { application, state, person, actor } = request;
   const [card] = mayRead(state, actor, room.key) ? state.table(AlertCards).ofMessage({ room: room.key, index }) : [];
   if (!card) return refuse('not-an-alert', index);
   const isStranger = (isBot(person) && card.author !== person.number) || person.role === 'anonymous';
-  const refusal = isStranger ? refuse('only-people-resolve') : refuseResponse(state, room, actor);
+  const refusal = isStranger
+    ? refuse('only-people-resolve')
+    : state.isEnabled(VERSION_0_6)
+      ? refuseResponder(request, card)
+      : refuseResponse(state, room, actor);
   if (!refusal && card.resolvedAt === undefined) resolveByHand(application, card, person);
   return refusal;
 }).publish('resolve all alerts of a card by hand; one that its monitor reports again fires again');
@@ -104,6 +95,7 @@ const setGroup = command(
   { nick: nameOrId, group: optional(Name), severity: withDefault(Severity, 'critical') },
   (request, { nick, group: written, severity }): Result => {
     const { application, state, author } = request;
+    if (state.isEnabled(VERSION_0_6)) return setAlertGroup(request, nick, written, severity);
     const bot = ownBot(request, nick);
     if ('code' in bot) return bot;
     const name = written?.replace(/^@/, '');
@@ -116,7 +108,9 @@ const setGroup = command(
       `let the alerts of ${bot.nick} call ${group ? `@${group.name} from ${severity} on` : 'nobody'}`,
     );
   },
-).publish('let the alerts of a bot or webhook page a group, from this severity on; without a group they page nobody');
+).publish(
+  'let the alerts of a bot or webhook page a group, from this severity on; without a group they page nobody; for admins and its managers',
+);
 
 const setHeartbeat = command(
   'set-heartbeat',
@@ -126,11 +120,13 @@ const setHeartbeat = command(
     const webhook = ownBot(request, nick);
     if ('code' in webhook) return webhook;
     if (webhook.role !== 'webhook') return refuse('not-your-bot', nick, 'webhook');
-    const refusal = seconds > 0 ? refuseHeartbeat(state, webhook, seconds) : undefined;
+    const refusal =
+      refuseChange(request, webhook) ?? (seconds > 0 ? refuseHeartbeat(state, webhook, seconds) : undefined);
     if (refusal) return refusal;
     expectHeartbeat(application, webhook, seconds);
     const what = seconds > 0 ? `a request within every ${formatDuration(1000 * seconds)}` : 'no heartbeat';
     application.audit(author, `let the webhook ${webhook.nick} expect ${what}`);
+    tellOnCall(application, webhook.number, request.person, `${author.nick} has let ${webhook.nick} expect ${what}.`);
   },
 ).publish(
   'let a webhook expect a request at least this often, and post none of them; 0 makes it an ordinary webhook again',
@@ -166,6 +162,15 @@ const titleOf = ({ content }: AlertCard) => clipped(content.title ?? content.tex
  */
 function isStale({ author, cardKey }: AlertCard, silentMs: number): boolean {
   return silentMs > STALE_MS && author > 0 && cardKey !== HEARTBEAT_KEY;
+}
+
+/** Whether a card pages, or is about to. */
+function isPaging(state: ChatState, card: AlertCard): boolean {
+  const [paging] = state.table(PagingCards).ofMessage(card);
+  const isSnoozed = state.table(PagingSettings).of(String(card.author)).snooze !== undefined;
+  return paging
+    ? paging.unowned > 0 && !isSnoozed
+    : state.table(UrgentMessages).get(messageKey(card))?.state === 'waiting';
 }
 
 function openCards(state: ChatState, room: string): readonly AlertCard[] {
@@ -262,14 +267,14 @@ const settings = query('alert-settings', {
     const bot = ownBot(context, nick);
     if ('code' in bot) return 'you have no such bot or webhook';
     const { group = 0, severity = 'critical' } = state.table(AlertGroups).get(String(bot.number)) ?? {};
-    const { seconds = 0, lastAt = 0, dueAt = 0 } = state.table(Heartbeats).get(bot.key) ?? {};
+    const { seconds = 0, lastAt = 0, dueAt = 0, isOverdue = false } = state.table(Heartbeats).get(bot.key) ?? {};
     return [
       {
         group: groupNumbered(state, group)?.name,
         severity,
         seconds,
         lastAt,
-        overdue: seconds > 0 && dueAt <= state.monotonicTime,
+        overdue: isOverdue || (seconds > 0 && dueAt <= state.monotonicTime),
       },
     ];
   },
@@ -300,21 +305,24 @@ function runTimedWork(application: Application): void {
     if (application.work.isSpent) application.cleanUp = 'partial';
     else if (card.held) pageOrHold(application, card, card.held);
   }
+  for (const test of acknowledgedTests(application.state)) endTest(application, test);
+  alertAboutUnreachable(application);
 }
 
 export const alerts = feature({
-  commands: [report, resolve, setGroup, setHeartbeat, heartbeat],
+  commands: [report, resolve, setGroup, setHeartbeat, heartbeat, testAlert],
   queries: [alertList, cardList, settings],
   tables: [Alerts, AlertCards, AlertGroups, Heartbeats],
   access: {
     guests: ['resolve-alert', 'alerts', 'alert-cards'],
-    webhooks: ['alert', 'heartbeat'],
+    webhooks: ['alert', 'heartbeat', 'test-alert'],
     accounts: ['set-alert-group', 'set-heartbeat'],
   },
   timedWork: {
     order: 6,
     isDue: (state, now) =>
-      isLookDue(state, now) || dueSummaries(state, now).length + dueEscalations(state, now).length > 0,
+      isLookDue(state, now) ||
+      [dueSummaries, dueEscalations, acknowledgedTests, unreachableChanges].some((due) => due(state, now).length > 0),
     run: runTimedWork,
   },
 });

@@ -8,8 +8,10 @@ import { type Application, type Author, roomOfKey } from '../../rules/applicatio
 import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
 import { isBot } from '../../state/people';
 import type { ChatState } from '../../state/state';
+import { messageKey } from '../../state/table';
 import { asPerson } from '../../values/actor';
 import {
+  type AlertEvent,
   type AlertStatus,
   formatListedAlerts,
   isAtLeast,
@@ -20,6 +22,7 @@ import {
   titleOfAlert,
 } from '../../values/alerts';
 import type { Card } from '../../values/cards';
+import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
@@ -41,6 +44,12 @@ export const EXPIRED_CONTENT = {
   text: 'The retention limit has deleted its description. Look at the monitor for details.',
 };
 
+/** The content of a card that replaces a deleted one, which was still paging. */
+export const DELETED_CONTENT = {
+  title: 'An alert whose card was deleted',
+  text: 'It still fires. Look at the monitor for details, or resolve it.',
+};
+
 export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity {
   return SEVERITIES.findLast((one) => alerts.some(({ severity }) => isAtLeast(severity, one))) ?? 'error';
 }
@@ -50,6 +59,23 @@ export function byImportance(a: Alert, b: Alert): number {
   const rank = ({ state, severity }: Alert) =>
     (state === 'firing' ? SEVERITIES.length : 0) + SEVERITIES.indexOf(severity);
   return rank(b) - rank(a) || b.since - a.since || (a.key < b.key ? -1 : 1);
+}
+
+/** A card that a report has changed. */
+export interface Touched {
+  card: AlertCard;
+  readonly isNew: boolean;
+  /** How many of the card's alerts were firing before the report, and still belong to the same outage. */
+  continuing: number;
+  /** The alerts that have begun or worsened. */
+  readonly raised: AlertEvent[];
+}
+
+/** Writes a changed card to its room. `mention` is the numeric ID of a group that the message of a new card mentions. */
+export type Publish = (touched: Touched, mention: number | undefined) => void;
+
+export function isFiring(state: ChatState, card: AlertCard): boolean {
+  return card.isFull || state.table(Alerts).count('firing', messageKey(card)) > 0;
 }
 
 /** A card's alerts as they are now, and what has changed since it was last shown. */
@@ -67,21 +93,22 @@ function takeChanges({ state, time, monotonicTime, work }: Application, before: 
   const news = all.filter(({ isNews }) => isNews);
   for (const alert of news) state.table(Alerts).put({ ...alert, isNews: false });
   const firing = all.filter((one) => one.state === 'firing');
-  const isFiring = firing.length > 0 || before.isFull;
+  const isOpen = isFiring(state, before);
   const isNewOutage = before.resolvedAt !== undefined;
   const since = isNewOutage ? news.reduce((first, one) => Math.min(first, one.since), time) : before.since;
   const status: AlertStatus = {
-    state: isFiring ? 'firing' : 'resolved',
+    state: isOpen ? 'firing' : 'resolved',
     severity: highestSeverity(firing.length > 0 ? firing : all),
     since,
-    until: isFiring ? undefined : news.reduce((last, one) => Math.max(last, one.lastAt), by ? time : since),
+    until: isOpen ? undefined : news.reduce((last, one) => Math.max(last, one.lastAt), by ? time : since),
     by,
     firing: firing.length,
     total: all.length,
     reports: all.reduce((most, one) => Math.max(most, one.reports), 0),
     listed: all.length > 1 || before.cardKey === SUMMARY ? listOf(all) : undefined,
+    revision: state.isEnabled(VERSION_0_6) ? state.position + 1 : undefined,
   };
-  const resolvedAt = isFiring ? undefined : monotonicTime;
+  const resolvedAt = isOpen ? undefined : monotonicTime;
   const card = { ...before, since, shownAt: monotonicTime, resolvedAt, isBehind: false };
   return { card, content: card.isFull ? { ...card.content, footer: FULL_NOTE } : card.content, status, news };
 }

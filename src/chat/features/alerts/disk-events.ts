@@ -60,7 +60,8 @@ function tellOf(application: Application, { id, kind, text }: DiskEvent, state: 
   };
   const alerts = [{ key: id, state, severity: 'critical', label: '' }] as const;
   const message = state === 'firing' ? `Health notice: ${card.text}` : `Acknowledged: ${text}.`;
-  if (kind !== 'repair') alertAdmins(application, { alerts, card, cardKey: id, urgent: false }, message);
+  const urgent = state === 'firing' && application.state.isEnabled(VERSION_0_6);
+  if (kind !== 'repair') alertAdmins(application, { alerts, card, cardKey: id, urgent }, message);
   else if (state === 'firing') tellAdmins(application, message);
 }
 

@@ -11,14 +11,15 @@ import type { Application } from '../../rules/application';
 import type { Now } from '../../rules/feature';
 import { refuseInRoom, roomOf } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
-import { Alerts, alertKey } from '../../state/alerts';
+import { Alerts } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { asPerson } from '../../values/actor';
-import { VERSION_0_5 } from '../../values/cluster';
+import { alertKey } from '../../values/alerts';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { PersonKey, withoutCommand } from '../../values/ids';
-import { MAX_HEARTBEAT_SECONDS } from '../../values/limits';
+import { MAX_HEARTBEAT_SECONDS, MINUTE_MS } from '../../values/limits';
 import { type Refusal, refuse } from '../../values/refusals';
 import { applyReport } from './reports';
 
@@ -29,6 +30,8 @@ export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
  */
 const LOOK_MS = 25_000;
 const OUTAGE_MS = 45_000;
+/** An overdue heartbeat reports its alert again after each further interval, but at least this often. */
+const MAX_REPEAT_MS = 30 * MINUTE_MS;
 /** The key of the alert that a heartbeat fires. */
 export const HEARTBEAT_KEY = 'synod-heartbeat';
 
@@ -123,16 +126,16 @@ function report(application: Application, { key, seconds }: Heartbeat, alertStat
   return true;
 }
 
-/**
- * Whether sweeps must check this heartbeat. A heartbeat that is already overdue is checked only if its alert no longer
- * exists, for example because the card was deleted or has expired. The check then fires the alert again.
- */
-function isWaiting(state: ChatState, { key, isOverdue }: Heartbeat): boolean {
+/** Whether an overdue heartbeat's alert no longer exists, for example because its card was deleted or has expired. */
+function hasLostAlert(state: ChatState, { key, isOverdue }: Heartbeat): boolean {
   const { number, rooms } = state.people.get(key) as Person;
-  if (isLockedOut(state, number)) return false;
-  return (
-    !isOverdue || ![...rooms.keys()].some((room) => state.table(Alerts).has(alertKey(number, room, HEARTBEAT_KEY)))
-  );
+  return isOverdue && ![...rooms.keys()].some((room) => state.table(Alerts).has(alertKey(number, room, HEARTBEAT_KEY)));
+}
+
+/** Whether sweeps must check this heartbeat. Under the rules of 0.5.0, an overdue one fired again only if it had lost its alert. */
+function isWaiting(state: ChatState, row: Heartbeat): boolean {
+  if (isLockedOut(state, (state.people.get(row.key) as Person).number)) return false;
+  return !row.isOverdue || hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);
 }
 
 export function isLookDue(state: ChatState, { monotonicTime: now }: Now): boolean {
@@ -167,8 +170,14 @@ export function lookAtHeartbeats(application: Application): void {
   const heartbeats = state.table(Heartbeats);
   for (const before of heartbeats.rows().filter((one) => isWaiting(state, one))) {
     const row = afterLook(before, application);
-    const isLate = row.dueAt <= monotonicTime;
+    const repeats = state.isEnabled(VERSION_0_6);
+    const isLate = row.dueAt <= monotonicTime || (repeats && hasLostAlert(state, row));
     if (isLate && work.isSpent) application.cleanUp = 'partial';
-    heartbeats.put({ ...row, isOverdue: isLate && !work.isSpent && report(application, row, 'firing') });
+    const isReported = isLate && !work.isSpent && report(application, row, 'firing');
+    // Repeating the report, as a monitor does, fires the alert again if somebody has resolved it by hand, and lets its
+    // acknowledgement expire.
+    const latestAt = repeats && (isReported || row.isOverdue) ? monotonicTime + MAX_REPEAT_MS : row.dueAt;
+    const dueAt = Math.min(latestAt, isReported && repeats ? monotonicTime + 1000 * row.seconds : row.dueAt);
+    heartbeats.put({ ...row, dueAt, isOverdue: isReported || (repeats && row.isOverdue) });
   }
 }

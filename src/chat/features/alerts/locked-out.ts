@@ -10,12 +10,14 @@ import { feature } from '../../rules/feature';
 import { tell, tellAdmins } from '../../rules/notices';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
+import { PagingCards, TrackedAlerts } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
+import { messageKey } from '../../state/table';
 import { VERSION_0_6 } from '../../values/cluster';
-import { HOST_ADMIN, withoutCommand } from '../../values/ids';
-import { NOTICE_SENDER_NICK } from '../../values/names';
-import { giveUp } from '../notifications/urgent';
+import { HOST_ADMIN } from '../../values/ids';
+import { giveUp } from '../on-call/urgent';
+import { announce } from '../on-call/urgent-state';
 import { Heartbeats, hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
 
 const REPLY = 'This message pages nobody any more, because its sender has lost access.';
@@ -45,27 +47,29 @@ function isLeftToSweep(application: Application): boolean {
   return application.work.isSpent;
 }
 
-/** Ends the paging for an account's urgent messages, and cancels its held-back pages. Returns how many of them were for alert cards. */
+/**
+ * Ends the paging for an account's urgent messages and alerts. The controller forgets the alerts, so they page again when
+ * they are next reported. @returns how many alert cards have stopped paging
+ */
 function stopPaging(application: Application, { number }: Person): number {
   const { state } = application;
-  const cards = state.table(AlertCards);
-  const paging = state
-    .table(UrgentMessages)
+  const cards = state.table(PagingCards);
+  const messages = state.table(UrgentMessages);
+  const paging = messages.find('author', number).filter((row) => row.state === 'waiting');
+  const held = cards
     .find('author', number)
-    .filter((row) => row.state === 'waiting');
-  const held = cards.find('author', number).filter((card) => card.held);
+    .filter((card) => card.unowned > 0 && messages.ofMessage(card)[0]?.state !== 'waiting');
   let stopped = 0;
-  for (const row of [...paging, ...held].sort((a, b) => a.position - b.position)) {
-    if (isLeftToSweep(application)) break;
-    const [card] = cards.ofMessage(row);
-    const reply = { kind: 'message', target: row.index, text: REPLY, threadOnly: true, bot: true } as const;
-    if ('called' in row) giveUp(application, row, REPLY, card ? row.called : []);
-    else application.addEvent(state.editRoom(row.room), withoutCommand(NOTICE_SENDER_NICK), reply);
-    if (!card) continue;
-    // Clear `calledAt`, so that the next alert on this card pages at once if the account regains access.
-    cards.put({ ...card, held: undefined, calledAt: undefined });
-    stopped += 1;
+  for (const row of [...paging, ...held].sort((a, b) => (messageKey(a) < messageKey(b) ? -1 : 1))) {
+    if (isLeftToSweep(application)) return stopped;
+    const isCard = state.table(AlertCards).ofMessage(row).length > 0;
+    if ('called' in row) giveUp(application, row, REPLY, isCard ? row.called : []);
+    else announce(application, row, { state: 'unanswered' });
+    cards.deleteAll(cards.ofMessage(row));
+    stopped += Number(isCard);
   }
+  cards.deleteAll(cards.find('author', number));
+  state.table(TrackedAlerts).deleteAll(state.table(TrackedAlerts).find('author', number));
   return stopped;
 }
 
@@ -78,12 +82,13 @@ function tellOwner(application: Application, account: Person, consequence: strin
   else tellAdmins(application, text);
 }
 
-/** The accounts that are locked out, and still have a page, a held alert or a running heartbeat. The oldest come first. */
+/** The accounts that are locked out, and still have a page, a tracked alert or a running heartbeat. The oldest come first. */
 function lockedOutSenders(state: ChatState): readonly Person[] {
-  const pages = [...state.table(UrgentMessages).find('state', 'waiting'), ...state.table(AlertCards).find('held', 1)];
+  const pages = state.table(UrgentMessages).find('state', 'waiting');
   const webhooks = [...state.table(Heartbeats).byKey.keys()].filter((key) => hasRunningHeartbeat(state, key));
   const senders = new Set([
     ...pages.map(({ author }) => author),
+    ...Array.from(state.table(TrackedAlerts).values('author'), Number),
     ...webhooks.map((key) => (state.people.get(key) as Person).number),
   ]);
   const found = [...senders].filter((number) => isLockedOut(state, number)).sort((a, b) => a - b);

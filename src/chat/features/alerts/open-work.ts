@@ -1,24 +1,30 @@
 /**
  * Retention must not silently delete something that still needs attention. When it deletes the message of a firing alert, or an urgent
  * message that nobody has acknowledged, this file posts a new message that takes over the alert or the paging (ADR 90).
+ * The same is done if somebody deletes a card that pages.
  */
 
 import { counted } from '../../../lib/format';
 import type { Application } from '../../rules/application';
 import { type UrgentMessage, UrgentMessages } from '../../rules/escalations';
+import { trustedGroupOf } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
-import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
+import { type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
+import { PagingCards, TrackedAlerts } from '../../state/paging';
 import { type Mark, retentionOf } from '../../state/retention';
 import { listenersOf, type Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
 import { type MessageId, messageKey } from '../../state/table';
+import type { Card } from '../../values/cards';
 import { VERSION_0_5 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { shorten } from '../../values/text';
 import { Pins } from '../messages/pins';
-import { moveEscalation } from '../notifications/urgent';
-import { EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
+import { review } from '../on-call/escalation';
+import { moveEscalation } from '../on-call/urgent';
+import { DELETED_CONTENT, EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
 import { HEARTBEAT_KEY } from './heartbeats';
 
 /**
@@ -40,26 +46,29 @@ export function expireHistory(application: Application, room: string, floor: Mar
   const isFromMonitor = ({ cardKey, isExpired }: AlertCard) => cardKey !== SUMMARY && !isExpired;
   const open = expiring(state.table(AlertCards).ofRoom(room)).filter(({ resolvedAt }) => resolvedAt === undefined);
   const hasSender = ({ author }: AlertCard | UrgentMessage) => !isLockedOut(state, author);
-  // Cards are not posted again in an archived room, where nobody could resolve them.
-  const cards = found.options.includes('archived')
-    ? []
-    : open.filter(hasSender).filter((card) => mayRepeat || isFromMonitor(card));
-  const urgent = expiring(state.table(UrgentMessages).ofRoom(room)).filter((row) => row.state !== 'acknowledged');
+  // Other cards than those that must page are not posted again in an archived room, where nobody could resolve them.
+  const isWorthIt = (card: AlertCard) => !found.options.includes('archived') && (mayRepeat || isFromMonitor(card));
+  const cards = open.filter(hasSender).filter((card) => isWorthIt(card) || mustPage(state, card));
+  const isOfController = (row: UrgentMessage) => state.table(PagingCards).ofMessage(row).length > 0;
+  const urgent = expiring(state.table(UrgentMessages).ofRoom(room)).filter(
+    (row) => row.state !== 'acknowledged' && !isOfController(row),
+  );
   const escalations = urgent.filter(hasSender).filter((row) => row.state === 'waiting' || mayRepeat);
   const ended = {
     'open alert card': open.length - cards.length,
     'unanswered urgent message': urgent.length - escalations.length,
     'pinned message': state.isEnabled(VERSION_0_5) ? expiring(state.table(Pins).ofRoom(room)).length : 0,
   };
-  const firing = cards.map((card) => state.table(Alerts).find('firing', messageKey(card)));
+  const saved = cards.map((card) => rowsOf(state, card));
   state.moveFloor(state.editRoom(room), floor);
   const escalationsByIndex = new Map(escalations.map((row) => [row.index, row]));
-  for (const [at, card] of cards.entries()) {
+  for (const rows of saved) {
+    const { card } = rows;
     const escalation = escalationsByIndex.get(card.index);
     escalationsByIndex.delete(card.index);
-    // A heartbeat's card need not be posted again: if the heartbeat is still overdue, it fires a new alert.
-    if (card.cardKey === HEARTBEAT_KEY) continue;
-    repostCard(application, card, firing[at] ?? []);
+    // The card of a heartbeat that pages nobody need not be posted again: if it is still overdue, it fires a new alert.
+    if (card.cardKey === HEARTBEAT_KEY && !rows.paging) continue;
+    repostCard(application, rows, EXPIRED_CONTENT);
     if (escalation) moveEscalation(application, escalation);
   }
   for (const escalation of escalationsByIndex.values()) repostEscalation(application, escalation);
@@ -68,16 +77,55 @@ export function expireHistory(application: Application, room: string, floor: Mar
   for (const member of listenersOf(found)) application.onAttentionChanged(member, room);
 }
 
-function repostCard(application: Application, card: AlertCard, alerts: readonly Alert[]): void {
-  const { state } = application;
-  const index = (state.roomsByKey.get(card.room) as Room).messages + 1;
+/** Whether the loss of a card would end the pages of Synod or of a trusted webhook, now or when its owner's time is up. */
+function mustPage(state: ChatState, card: AlertCard): boolean {
+  const isTrusted = card.author === 0 || trustedGroupOf(state, card.author) !== undefined;
+  return isTrusted && card.resolvedAt === undefined && state.table(PagingCards).ofMessage(card).length > 0;
+}
+
+/** Collects the rows that are deleted with a card's message, and that its replacement needs. */
+function rowsOf(state: ChatState, card: AlertCard) {
   // Sort the alerts, so that all servers insert them in the same order. The order in which an index lists rows changes after a restart.
-  for (const alert of alerts.toSorted((a, b) => (a.key < b.key ? -1 : 1)))
-    state.table(Alerts).put({ ...alert, index, label: '' });
+  const byKey = (a: { key: string }, b: { key: string }) => (a.key < b.key ? -1 : 1);
+  const alerts = state.table(Alerts).find('firing', messageKey(card)).sort(byKey);
+  const tracked = state
+    .table(TrackedAlerts)
+    .ofMessage(card)
+    .filter(({ isFiring }) => isFiring)
+    .sort(byKey);
+  return { card, alerts, tracked, paging: state.table(PagingCards).ofMessage(card)[0] };
+}
+
+/**
+ * Call this before a command that may delete these messages.
+ * @returns a function to call after the command, which replaces the deleted cards that must page
+ */
+export function watchDeletion(application: Application, messages: readonly MessageId[]): () => void {
+  const { state } = application;
+  const cards = messages.flatMap((one) => state.table(AlertCards).ofMessage(one));
+  const saved = [...new Set(cards)].filter((card) => mustPage(state, card)).map((card) => rowsOf(state, card));
+  return () => {
+    for (const rows of saved)
+      if (!state.table(AlertCards).has(AlertCards.key(rows.card))) repostCard(application, rows, DELETED_CONTENT);
+  };
+}
+
+function repostCard(application: Application, rows: ReturnType<typeof rowsOf>, placeholder: Card): void {
+  const { state } = application;
+  const { card, alerts, tracked, paging } = rows;
+  const index = (state.roomsByKey.get(card.room) as Room).messages + 1;
+  for (const alert of alerts) state.table(Alerts).put({ ...alert, index, label: '' });
   const author = withoutCommand(state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK, card.author);
   const isExpired = card.cardKey !== SUMMARY;
-  const content = isExpired ? EXPIRED_CONTENT : SUMMARY_CONTENT;
+  const content = isExpired ? placeholder : SUMMARY_CONTENT;
   postCard(application, { ...card, index, content, isExpired }, author, '');
+  for (const alert of tracked) state.table(TrackedAlerts).put({ ...alert, index });
+  if (!paging) return;
+  // The new card keeps the times of the old one's pages, so that nobody is paged now.
+  const paged = paging.paged?.carrier === card.index ? { ...paging.paged, carrier: index } : paging.paged;
+  const moved = { ...paging, index, paged, shown: '' };
+  state.table(PagingCards).put(moved);
+  review(application, [moved]);
 }
 
 function repostEscalation(application: Application, escalation: UrgentMessage): void {

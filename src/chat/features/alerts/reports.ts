@@ -5,31 +5,41 @@
 
 import type { Application, Author } from '../../rules/application';
 import { accountsOf, usedByBudget } from '../../rules/budgets';
-import {
-  type Alert,
-  type AlertCard,
-  AlertCards,
-  Alerts,
-  alertKey,
-  FLAPPING_MS,
-  MAX_ALERT_CARDS,
-  MAX_ALERTS,
-  SUMMARY,
-} from '../../state/alerts';
+import type { Result } from '../../rules/feature';
+import { groupToPage, trustedGroupOf } from '../../rules/paging-rights';
+import { type Alert, type AlertCard, AlertCards, Alerts, FLAPPING_MS, SUMMARY } from '../../state/alerts';
+import { escalationKey, PagingCards, TrackedAlerts } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey, type TableDeclaration } from '../../state/table';
-import { groupNumbered } from '../../state/user-groups';
+import { groupNumbered, type UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
-import { type AlertEvent, type AlertReport, isAtLeast, MAX_ALERT_LABEL_UNITS, textOfReport } from '../../values/alerts';
+import {
+  type AlertEvent,
+  type AlertReport,
+  alertKey,
+  isAtLeast,
+  MAX_ALERT_CARDS,
+  MAX_ALERT_LABEL_UNITS,
+  MAX_ALERTS,
+  OVERFLOW_KEY,
+  SUMMARY_FACTOR,
+  textOfReport,
+} from '../../values/alerts';
 import { movedMentions } from '../../values/cards';
+import { VERSION_0_6 } from '../../values/cluster';
 import { HOUR_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { Resolution } from '../../values/notified';
+import { refuse } from '../../values/refusals';
 import { clipped } from '../../values/text';
 import type { PageRecipients } from '../../values/urgency';
-import { acknowledgeFor, markUrgent } from '../notifications/urgent';
-import { groupToPage, hasJustPaged, isPaging, onCardResolved, pageOrHold, whyHeld } from './alert-pages';
-import { highestSeverity, postCard, SUMMARY_CONTENT, updateCard } from './card-messages';
+import { duePage, review } from '../on-call/escalation';
+import { onEnded, onFiring, refreshCard } from '../on-call/ownership';
+import { own, reviewAlerts } from '../on-call/responses';
+import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
+import { announce } from '../on-call/urgent-state';
+import { isFiring, type Publish, postCard, SUMMARY_CONTENT, type Touched, updateCard } from './card-messages';
+import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-0.5';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
@@ -56,16 +66,16 @@ function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: nu
   const { state, startsAt, severity } = event;
   const newer = startsAt === undefined || known?.startsAt === undefined ? undefined : startsAt - known.startsAt;
   if (newer !== undefined && newer < 0) return 'ignore';
-  const isFiring = known?.state === 'firing';
-  if (state === 'acknowledged') return isFiring ? 'acknowledge' : 'ignore';
+  const wasFiring = known?.state === 'firing';
+  if (state === 'acknowledged') return wasFiring ? 'acknowledge' : 'ignore';
   if (state === 'resolved') {
     // Show an outage even if only its "resolved" event arrives. Without `startsAt`, though, such an event comes from a
     // script that reports each success, and is ignored.
-    if (isFiring || newer || (!known && startsAt !== undefined)) return 'end';
+    if (wasFiring || newer || (!known && startsAt !== undefined)) return 'end';
     return known?.state === 'closed' ? 'confirm-end' : 'ignore';
   }
   const isJustResolved = known?.state === 'resolved' && monotonicTime < (known.endedAt ?? 0) + LATE_MS;
-  if (!isFiring) return isJustResolved && newer === 0 ? 'ignore' : 'begin';
+  if (!wasFiring) return isJustResolved && newer === 0 ? 'ignore' : 'begin';
   if (newer) return 'begin';
   return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
 }
@@ -75,24 +85,32 @@ function labelOf(text: string): string {
 }
 
 /** Returns how much of a table's quota an author uses, together with the accounts that share their budget. */
-export function usedBy(state: ChatState, declaration: TableDeclaration, author: number): number {
+function usedBy(state: ChatState, declaration: TableDeclaration, author: number): number {
   const person = state.personNumbered(author);
   return person ? usedByBudget(state, declaration, person.key) : state.table(declaration).usedBy(author);
+}
+
+/** Returns up to which size an author may fill a table. The last quarter is kept for Synod and the trusted webhooks. */
+function shareOfAll(state: ChatState, author: number, { ofAll }: { readonly ofAll: number }): number {
+  return !state.isEnabled(VERSION_0_6) || author === 0 || trustedGroupOf(state, author) ? ofAll : 0.75 * ofAll;
+}
+
+/**
+ * Refuses an alert report if the sender has no summary card in the room, and the table of cards has no space for one. The summary card is
+ * needed to count the alerts that exceed the limits. In practice, this happens only with alerts in very many rooms.
+ */
+export function refuseOneMoreRoom(state: ChatState, { number }: Person, room: string): Result {
+  const cards = state.table(AlertCards);
+  if (cards.has(alertKey(number, room, SUMMARY))) return undefined;
+  const { ofOne } = MAX_ALERT_CARDS;
+  const ofAll = shareOfAll(state, number, MAX_ALERT_CARDS);
+  const isFull = usedBy(state, AlertCards, number) >= SUMMARY_FACTOR * ofOne || cards.size >= SUMMARY_FACTOR * ofAll;
+  return isFull ? refuse('too-many-alerts') : undefined;
 }
 
 /** Whether a card has firing alerts, or was resolved so recently that an alert which fires again should reuse the card. */
 function isLive(card: AlertCard | undefined, monotonicTime: number): card is AlertCard {
   return card !== undefined && monotonicTime < (card.resolvedAt ?? monotonicTime) + FLAPPING_MS;
-}
-
-/** A card that a report has changed. */
-interface Touched {
-  card: AlertCard;
-  readonly isNew: boolean;
-  /** How many of the card's alerts were firing before the report, and still belong to the same outage. */
-  continuing: number;
-  /** The alerts that have begun or worsened. */
-  readonly raised: AlertEvent[];
 }
 
 /**
@@ -112,9 +130,10 @@ export function applyReport(
   // Charge for the rows, so that in a storm of alerts further reports wait for later rounds, and do not stall the
   // servers.
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
-  // Publish new cards first. A new card has reserved the room's next message index, which a reply to another card would otherwise take.
-  const touched = [...reader.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
-  for (const one of touched) publish(application, author, one, report, resolution);
+  const mentioned = mentionedBy(application.state, report, resolution);
+  const publish: Publish = (touched, mention) => publishCard(application, reader, touched, mention, resolution);
+  if (application.state.isEnabled(VERSION_0_6)) return publishAndPage(application, reader, mentioned, publish);
+  for (const one of reader.changed) publishAndPageOnce(application, one, { urgent: report.urgent, mentioned }, publish);
   for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);
 }
 
@@ -122,6 +141,8 @@ export function applyReport(
 class ReportReader {
   /** The cards that the report has changed, by the message index of each card. */
   readonly touched = new Map<number, Touched>();
+  /** The indexes of the cards on which a repeated report has left an alert without an owner. */
+  readonly changedByRepeat = new Set<number>();
   readonly acknowledged = new Set<number>();
   private readonly state: ChatState;
   private freeRows: number;
@@ -129,12 +150,17 @@ class ReportReader {
 
   constructor(
     private readonly application: Application,
-    private readonly author: Author,
-    private readonly room: string,
-    private readonly report: AlertReport,
+    readonly author: Author,
+    readonly room: string,
+    readonly report: AlertReport,
   ) {
     this.state = application.state;
     this.freeRows = this.makeRoom();
+  }
+
+  /** The changed cards, new ones first. A new card has reserved the room's next message index, which a reply would otherwise take. */
+  get changed(): readonly Touched[] {
+    return [...this.touched.values()].sort((a, b) => Number(b.isNew) - Number(a.isNew));
   }
 
   take(sent: AlertEvent): void {
@@ -183,6 +209,7 @@ class ReportReader {
     if (change === 'end') {
       const severity = (known ?? event).severity;
       const lastAt = Math.min(event.endsAt || time, time);
+      onEnded(this.application, { ...row, severity });
       return alerts.put({
         ...row,
         state: 'resolved',
@@ -193,6 +220,7 @@ class ReportReader {
       });
     }
     alerts.put({ ...row, state: 'firing', severity: event.severity, reports: reports + 1, lastAt: time });
+    this.track({ ...row, severity: event.severity });
     touched.raised.push(event);
     if (known?.state === 'firing') touched.continuing -= 1;
     if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content, isExpired: false };
@@ -209,6 +237,16 @@ class ReportReader {
     if (isRestored) this.touch(card).card = { ...card, content, isExpired: false };
     const label = isRestored ? labelOf(event.label) : known.label;
     this.state.table(Alerts).put({ ...known, label, reports: known.reports + 1, lastAt: this.application.time });
+    if (this.track(known)) this.changedByRepeat.add(known.index);
+  }
+
+  /**
+   * Tells the controller that an alert fires. It learns of Synod's own alerts only once they are reported as urgent.
+   * @returns whether that has changed anything
+   */
+  private track(alert: Parameters<typeof onFiring>[1]): boolean {
+    const { state, author, report } = this;
+    return state.isEnabled(VERSION_0_6) && (author.number > 0 || report.urgent) && onFiring(this.application, alert);
   }
 
   private known({ key }: AlertEvent): Alert | undefined {
@@ -236,7 +274,10 @@ class ReportReader {
     const { state, author, report } = this;
     const alerts = state.table(Alerts);
     const free = () =>
-      Math.min(MAX_ALERTS.ofOne - usedBy(state, Alerts, author.number), MAX_ALERTS.ofAll - alerts.size);
+      Math.min(
+        MAX_ALERTS.ofOne - usedBy(state, Alerts, author.number),
+        shareOfAll(state, author.number, MAX_ALERTS) - alerts.size,
+      );
     const needed = report.alerts.filter((event) => !this.known(event)).length - free();
     if (needed <= 0) return free();
     const { key: account = '' } = state.personNumbered(author.number) ?? {};
@@ -250,13 +291,17 @@ class ReportReader {
 
   /**
    * Handles an alert that cannot be stored because the table is full. Without a row, repeated reports of the alert cannot
-   * be told from new alerts. So the summary card only says that there are more alerts, and pages at most once an hour.
+   * be told from new alerts. So the summary card only says that there are more alerts, and they all page as one.
    */
   private countWithoutRow(event: AlertEvent): void {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
-    const wouldPage = this.report.urgent || groupToPage(this.state, summary.author, event.severity);
-    const isKnown = summary.isFull && (!wouldPage || hasJustPaged(summary, this.application.monotonicTime));
-    if (event.state !== 'firing' || isKnown) return;
+    if (event.state !== 'firing') return;
+    const { state, application } = this;
+    const wouldPage = this.report.urgent || groupToPage(state, summary.author, event.severity);
+    const isNews = state.isEnabled(VERSION_0_6)
+      ? wouldPage && this.track({ ...summary, key: OVERFLOW_KEY, severity: 'critical' })
+      : wouldPage && !hasJustPaged(summary, application.monotonicTime);
+    if (summary.isFull && !isNews) return;
     const touched = this.touch(summary);
     touched.card = { ...touched.card, isFull: true };
     touched.raised.push(event);
@@ -285,8 +330,8 @@ class ReportReader {
   private mayAddCard(): boolean {
     const { state, author, room, application } = this;
     const cards = state.table(AlertCards);
-    if (usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne || cards.size >= MAX_ALERT_CARDS.ofAll)
-      return false;
+    const isFull = cards.size >= shareOfAll(state, author.number, MAX_ALERT_CARDS);
+    if (isFull || usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne) return false;
     const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }
@@ -314,68 +359,81 @@ class ReportReader {
   }
 }
 
-/** Publishes what a report has changed on a card, and starts or stops the card's paging. */
-function publish(
+/** The people and groups whom a report pages by name; undefined unless it is urgent and mentions somebody. */
+function mentionedBy(state: ChatState, { urgent }: AlertReport, resolution: Resolution | undefined) {
+  const named = [...new Set(urgent ? resolution?.mentions.flatMap(({ person }) => person || []) : [])];
+  const isGroup = (number: number) => groupNumbered(state, number) !== undefined;
+  return named.length > 0 ? { people: named.filter((one) => !isGroup(one)), groups: named.filter(isGroup) } : undefined;
+}
+
+/** Publishes the cards that a report has changed, and lets the controller page for them (ADR 100). */
+function publishAndPage(
   application: Application,
-  author: Author,
-  touched: Touched,
-  report: AlertReport,
+  reader: ReportReader,
+  mentioned: PageRecipients | undefined,
+  publish: Publish,
+): void {
+  const { state, runs } = application;
+  const { author, room, report, changed } = reader;
+  const repeated = [...reader.changedByRepeat].filter((index) => !reader.touched.has(index));
+  const cards = [
+    ...changed.map(({ card }) => card),
+    ...repeated.flatMap((index) => state.table(AlertCards).ofMessage({ room, index })),
+  ];
+  const paging = cards.map((card) => refreshCard(application, card, { mentioned }));
+  for (const [at, touched] of changed.entries()) {
+    const { card, isNew, raised } = touched;
+    const row = paging[at];
+    const pagesAtOnce = isNew && row && duePage(state, escalationKey(row), application)?.carrier === row;
+    const firstRun = runs.length;
+    publish(touched, pagesAtOnce ? (groupToPage(state, author.number, row.severity)?.number ?? 0) : undefined);
+    if (pagesAtOnce) markUrgent(application, firstRun);
+    if (row) continue;
+    if (report.urgent && raised.length > 0 && author.number > 0) announce(application, card, { state: 'no-recipient' });
+    // A card without a row may still have an unanswered page from before the upgrade or a lockout.
+    if (!isFiring(state, card)) endEscalation(application, card);
+  }
+  review(application, paging);
+  for (const index of reader.acknowledged) {
+    const [card] = state.table(PagingCards).ofMessage({ room, index });
+    const alerts = report.alerts.flatMap(({ key, state: reported }) => {
+      const alert = reported === 'acknowledged' && state.table(TrackedAlerts).get(alertKey(author.number, room, key));
+      return alert && alert.index === index && !alert.owner ? alert : [];
+    });
+    if (card) own(application, state.personNumbered(author.number) as Person, alerts);
+  }
+}
+
+/** Posts a new card, or updates its message. A summary card shows its changes only every `SUMMARY_MS`. */
+function publishCard(
+  application: Application,
+  { author, report }: ReportReader,
+  { card, isNew }: Touched,
+  mention: number | undefined,
   resolution: Resolution | undefined,
 ): void {
   const { state, monotonicTime } = application;
-  const { isNew } = touched;
-  const cards = state.table(AlertCards);
-  // Read the paging state again: resolving another card in this report may have released this card's held page.
-  const { held, calledAt } = (!isNew && cards.get(AlertCards.key(touched.card))) || touched.card;
-  const card = { ...touched.card, held, calledAt };
-  const isFiring = card.isFull || state.table(Alerts).count('firing', messageKey(card)) > 0;
-  const recipients = isFiring ? recipientsOfCard(application, { ...touched, card }, report, resolution) : undefined;
-  const firstRun = application.runs.length;
-  const isSameState = isFiring === (card.resolvedAt === undefined);
-  if (isNew) postNewCard(application, author, card, recipients, textOfReport(report), resolution);
+  const isSameState = isFiring(state, card) === (card.resolvedAt === undefined);
+  if (isNew)
+    postNewCard(application, author, card, groupNumbered(state, mention ?? 0), textOfReport(report), resolution);
   else if (card.cardKey === SUMMARY && isSameState && monotonicTime < card.shownAt + SUMMARY_MS)
-    cards.put({ ...card, isBehind: true });
+    state.table(AlertCards).put({ ...card, isBehind: true });
   else updateCard(application, card);
-  const shown = cards.get(AlertCards.key(card)) as AlertCard;
-  if (recipients && pageOrHold(application, shown, recipients) && isNew) markUrgent(application, firstRun);
-  if (!isFiring) onCardResolved(application, shown);
 }
 
 /**
- * Returns whom a card should page now, if anybody. New alerts page nobody if they are added to a card that is still
- * firing, and that has paged within the last hour.
- */
-function recipientsOfCard(
-  { state, monotonicTime }: Application,
-  { card, continuing, raised }: Touched,
-  { urgent }: AlertReport,
-  resolution: Resolution | undefined,
-): PageRecipients | undefined {
-  const isKnown = continuing > 0 && hasJustPaged(card, monotonicTime);
-  if (raised.length === 0 || isKnown || isPaging(state, card)) return undefined;
-  const group = groupToPage(state, card.author, highestSeverity(raised));
-  if (!group && !urgent) return undefined;
-  const mentioned = (urgent && resolution?.mentions.flatMap(({ person }) => person || [])) || [];
-  const named = [...new Set([...mentioned, ...(group ? [group.number] : [])])];
-  const isGroup = (number: number) => groupNumbered(state, number) !== undefined;
-  return { people: named.filter((one) => !isGroup(one)), groups: named.filter(isGroup) };
-}
-
-/**
- * Posts a new card. If it pages a group, the message also mentions that group, so that clients which do not support
- * urgent messages still notify its members.
+ * Posts a new card. If it pages a group, the message also mentions that group, so that it is highlighted for the
+ * group's members, also in an IRC client.
  */
 function postNewCard(
   application: Application,
   author: Author,
   card: AlertCard,
-  recipients: PageRecipients | undefined,
+  group: UserGroup | undefined,
   reported: string,
   resolution: Resolution | undefined,
 ): void {
   const { state } = application;
-  const pages = recipients !== undefined && !whyHeld(state, card, recipients, application.monotonicTime);
-  const group = pages ? groupNumbered(state, recipients.groups.at(-1) ?? 0) : undefined;
   const isNamed = resolution?.mentions.some(({ person }) => person === group?.number);
   const mention = group && !isNamed ? `@${group.name}` : '';
   const text = postCard(application, card, author, mention && `\n${mention}`);
@@ -396,5 +454,9 @@ export function resolveByHand(application: Application, card: AlertCard, { key, 
   for (const alert of firing)
     alerts.put({ ...alert, state: 'closed', lastAt: time, isNews: true, endedAt: monotonicTime });
   updateCard(application, { ...card, isFull: false }, nick);
-  onCardResolved(application, state.table(AlertCards).get(AlertCards.key(card)) as AlertCard);
+  if (state.table(PagingCards).ofMessage(card).length === 0)
+    onCardResolved(application, state.table(AlertCards).get(AlertCards.key(card)) as AlertCard);
+  for (const alert of firing) onEnded(application, alert);
+  state.table(TrackedAlerts).delete(alertKey(card.author, card.room, OVERFLOW_KEY));
+  reviewAlerts(application, [card]);
 }

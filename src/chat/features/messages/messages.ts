@@ -33,7 +33,7 @@ import { REPLY_DETAILS, REPLY_FIELDS } from '../../values/replies';
 import { nameIn, Recipients, type WhichRoom } from '../../values/room-address';
 import { refuseText, textsTo } from '../../values/text';
 import { hasExpiredAlone } from '../notifications/threads';
-import { refuseUrgent } from '../notifications/urgent';
+import { refuseUrgent } from '../on-call/urgent';
 
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
 export const MESSAGE_KINDS = ['message', 'action', 'notice'] as const;

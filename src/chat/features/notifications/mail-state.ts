@@ -100,6 +100,15 @@ export function mailProblem(state: ChatState): string {
   return presentMailer(state) === '' ? NO_MAILER : state.table(MailService).of().problem;
 }
 
+/** A contact method counts as broken after this many failures in a row. */
+const BROKEN_AFTER_FAILURES = 3;
+
+/** Why a contact method counts as broken; '' if it works. */
+export function contactMethodProblem(state: ChatState, person: PersonKey, method: ContactMethod): string {
+  if (isMailMethod(method)) return mailProblem(state) || state.table(MailSettings).of(person).refusal;
+  return method.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
+}
+
 export function mailMethodOf(state: ChatState, person: PersonKey): ContactMethod | undefined {
   return state.table(Pushes).get(person)?.subscriptions.find(isMailMethod);
 }

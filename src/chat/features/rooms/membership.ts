@@ -15,6 +15,7 @@ import {
   type Result,
   roomChange,
 } from '../../rules/feature';
+import { handOverWebhooks, refuseLeaving } from '../../rules/paging-rights';
 import {
   mayEnter,
   newRoomKey,
@@ -78,11 +79,12 @@ export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: 
 
 const leave = roomChange('leave', { text: withDefault(text, '') }, (request, { text }, room): Result => {
   const { application, state, person, actor } = request;
-  const refusal = refuseNote(text, state.limits);
+  const refusal = refuseNote(text, state.limits) ?? refuseLeaving(state, person, room);
   if (refusal) return refusal;
   const blocked = text === '' ? undefined : refuseInRoom(state, room, actor);
   request.emit(room, { kind: 'leave', text: blocked ? '' : text });
   application.remove(person, room);
+  handOverWebhooks(application, person, room.key);
   removeStrayBots(application, [room.key]);
 }).publish('leave a room; text is a parting note');
 

@@ -5,6 +5,7 @@ import type { Request } from '../../rules/application';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../../rules/bot-owners';
 import { command, feature, messageKind, query, type Result, roomChange } from '../../rules/feature';
 import { findPerson, findPresent } from '../../rules/nicks';
+import { handOverWebhooks, refuseWhilePaging } from '../../rules/paging-rights';
 import { invitedTo, notInRoom, onlyAdminsMay, requireAdmin, requireModerator, roomOf } from '../../rules/preconditions';
 import { PERMISSIONS, Permissions } from '../../state/permissions';
 import type { EditableRoom } from '../../state/rooms';
@@ -70,11 +71,14 @@ function removeFrom(
   const isIn = room.members.includes(key);
   if (!isIn && !invitedTo(state, room).includes(key)) return refuse('other-not-in-room', who, room.name);
   const person = state.editPerson(key);
+  const refusal = refuseWhilePaging(state, person);
+  if (refusal) return refusal;
   room.invited = room.invited.filter((one) => one !== key);
   if (room.options.includes('invite-only')) room.moderators = room.moderators.filter((one) => one !== key);
   const kind = isIn ? 'kick' : 'uninvited';
   application.addAbout(room, person, { kind, person: person.number, by: author.nick, text }, author.number);
   if (isIn) application.remove(person, room);
+  handOverWebhooks(application, person, room.key);
   removeBotsOf(application, person, room);
   return `${isIn ? 'kicked' : 'uninvited'} ${person.nick} from #${room.name}`;
 }

@@ -4,6 +4,7 @@ import { counted } from '../../../lib/format';
 import { flag, text, withDefault } from '../../../lib/schema';
 import type { Request } from '../../rules/application';
 import { event, feature, query, type Result, roomChange } from '../../rules/feature';
+import { refuseClosingRoom } from '../../rules/paging-rights';
 import { refuseDeletingHistory, refuseMuted, refuseTakeover, requireLifecycleRight } from '../../rules/preconditions';
 import { mayList, mayRead } from '../../rules/visibility';
 import { endMembership } from '../../state/people';
@@ -43,7 +44,9 @@ const deleteRoom = roomChange(
     const { application, state, author } = request;
     const kept = room.messages - room.floor.index;
     const forbidden =
-      refuseSender(request, room, 'delete-room') ?? (kept > 0 && refuseDeletingHistory(state, request.actor));
+      refuseSender(request, room, 'delete-room') ??
+      refuseClosingRoom(state, room) ??
+      (kept > 0 && refuseDeletingHistory(state, request.actor));
     if (forbidden) return forbidden;
     const what = `#${room.name} with ${counted(kept, 'message')}`;
     if (kept > 0 && !requested.confirmed) return refuse('confirm-room-deletion', room.name, kept);

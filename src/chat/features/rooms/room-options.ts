@@ -12,6 +12,7 @@ import { isStray, removeStrayBots, watchForMuting } from '../../rules/bot-owners
 import { event, feature, listed, messageKind, query, type Result, roomChange } from '../../rules/feature';
 import { findPerson, findPresent } from '../../rules/nicks';
 import { tell } from '../../rules/notices';
+import { refuseRoomOption } from '../../rules/paging-rights';
 import {
   invitedTo,
   mayManageBot,
@@ -104,6 +105,8 @@ const setRoomOption = roomChange(
     const refusal = refuseOption(state, room, actor, option) ?? refuseAutoJoin(state, room, options);
     if (refusal) return refusal;
     if (room.options.includes(option) === on) return undefined;
+    const endsPages = on ? refuseRoomOption(state, room, option) : undefined;
+    if (endsPages) return endsPages;
     const affected = option === 'announcements' || option === 'archived' ? room.members : [];
     const announceMuted = watchRoom(request, room, affected);
     state.setRoomOptions(room, options);

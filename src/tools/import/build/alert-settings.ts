@@ -2,6 +2,7 @@
 
 import { expectHeartbeat, Heartbeats, MAX_HEARTBEATS } from '../../../chat/features/alerts/heartbeats';
 import type { ChatMachine } from '../../../chat/machine';
+import { trustIfOwnerMay } from '../../../chat/rules/paging-rights';
 import { AlertGroups } from '../../../chat/state/alerts';
 import { isBot, type Person } from '../../../chat/state/people';
 import type { UserGroup } from '../../../chat/state/user-groups';
@@ -25,6 +26,7 @@ export function addAlertSettings(
     if (!isBot(person)) throw invalid('only a bot or a webhook can have the field "alertGroup"; remove it');
     if (!group) throw invalid('the field "alertGroup" must name a group in the import');
     state.table(AlertGroups).put({ author: person.number, group: group.number, severity: alertGroup.severity });
+    trustIfOwnerMay(state, person.number);
   }
   if (heartbeatSeconds) {
     if (person.role !== 'webhook') throw invalid('only a webhook can have the field "heartbeatSeconds"; remove it');

@@ -21,7 +21,7 @@ import { Pins } from '../../../chat/features/messages/pins';
 import { MailService } from '../../../chat/features/notifications/mail-state';
 import { resolveMentions } from '../../../chat/features/notifications/named-mentions';
 import { setMarker } from '../../../chat/features/notifications/read-markers';
-import { mayBeManager, mayBeMember } from '../../../chat/features/notifications/user-groups';
+import { mayBeManager, mayBeMember } from '../../../chat/features/on-call/user-groups';
 import { updateProfile } from '../../../chat/features/profiles/profiles';
 import { Settings } from '../../../chat/features/settings/settings';
 import { ChatMachine } from '../../../chat/machine';

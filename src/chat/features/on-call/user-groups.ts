@@ -15,13 +15,13 @@ import {
 import type { Request } from '../../rules/application';
 import { command, feature, listed, query, type Result } from '../../rules/feature';
 import { findPresent, refuseNick } from '../../rules/nicks';
+import { mayManageGroup, refuseOnCall, senderName, withFallbacks } from '../../rules/paging-rights';
 import { requireAdmin } from '../../rules/preconditions';
 import { maySeeGroups } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { groupNamed, groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
-import type { Actor } from '../../values/actor';
 import { Name, type PersonRef } from '../../values/ids';
 import {
   DEFAULT_FALLBACK_MINUTES,
@@ -46,11 +46,6 @@ const withoutAt = (name: string) => name.replace(/^@/, '');
  */
 export const mayBeMember = (person: Person) => person.role !== 'anonymous' && !isBot(person);
 export const mayBeManager = ({ role }: Person) => role === 'admin' || role === 'member' || role === 'bot';
-
-function mayManage(state: ChatState, actor: Actor, group: UserGroup): boolean {
-  const { number = 0 } = state.people.get(actor.person) ?? {};
-  return state.actsAsAdmin(actor) || (group.managers.includes(number) && maySeeGroups(state, actor));
-}
 
 function findGroup(state: ChatState, name: string): UserGroup | Refusal {
   return groupNamed(state, withoutAt(name)) ?? refuse('no-such-group', withoutAt(name));
@@ -98,7 +93,7 @@ const setGroup = command(
   (request, { group: name, nicks, change }): Result => {
     const { application, state, actor, author } = request;
     const known = maySeeGroups(state, actor) ? groupNamed(state, withoutAt(name)) : undefined;
-    if (known && !mayManage(state, actor, known)) return refuse('only-group-managers', known.name);
+    if (known && !mayManageGroup(state, actor, known)) return refuse('only-group-managers', known.name);
     if (!known && change === 'remove') return refuse('no-such-group', withoutAt(name));
     const group = known ?? newGroup(request, withoutAt(name));
     if ('code' in group) return group;
@@ -112,6 +107,9 @@ const setGroup = command(
     // Do nothing if the members are unchanged. A script that follows an on-call schedule may send this every minute,
     // which must not fill the audit log.
     if (known?.members.length === members.length && members.every((one) => known.members.includes(one))) return;
+    const added = members.filter((one) => !group.members.includes(one));
+    const refusal = known && refuseOnCall(state, known.number, added);
+    if (refusal) return refusal;
     state.table(UserGroups).put({ ...group, number: known?.number ?? state.newNumber(), members });
     application.audit(author, `set the members of @${group.name} to ${formatNames(people)}`);
   },
@@ -147,6 +145,9 @@ const setFallback = adminCommand(
     const next = other === '' ? undefined : findGroup(state, other);
     if (next && 'code' in next) return next;
     if (next === group) return refuse('own-fallback');
+    const added = withFallbacks(state, next).flatMap((one) => (one === group ? [] : one.members));
+    const refusal = refuseOnCall(state, group.number, added);
+    if (refusal) return refusal;
     state.table(UserGroups).put({ ...group, fallback: next && { group: next.number, afterMinutes } });
     if (!next) return `removed the fallback of @${group.name}`;
     return `made @${next.name} the fallback of @${group.name}, after ${afterMinutes} min`;
@@ -161,8 +162,7 @@ const removeGroup = adminCommand('remove-group', { group: Name }, ({ state }, { 
   if (dependent) return refuse('group-is-fallback', group.name, dependent.name);
   const rules = state.table(AlertGroups).rows();
   const [rule] = rules.filter((one) => one.group === group.number).sort((a, b) => a.author - b.author);
-  const caller = rule && state.personNumbered(rule.author);
-  if (caller) return refuse('group-gets-alerts', group.name, caller.nick);
+  if (rule) return refuse('group-gets-alerts', group.name, senderName(state, rule.author));
   groups.delete(UserGroups.key(group));
   return `removed the group @${group.name}`;
 }).publish('remove a group, which frees its name; for admins');
@@ -194,7 +194,7 @@ const list = query('groups', {
         return {
           ...{ id, name, members: members.map(named), managers: managers.map(named) },
           fallback: next && { name: next.name, afterMinutes: fallback.afterMinutes },
-          mayManage: mayManage(state, actor, group),
+          mayManage: mayManageGroup(state, actor, group),
         };
       });
   },

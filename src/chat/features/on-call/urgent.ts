@@ -7,54 +7,40 @@
  *                 └──────────────────────────▶ acknowledged ◀───────────────────────────────────────────┘
  */
 
-import { count, countFrom, flag, listOf, oneOf, record, text, withDefault } from '../../../lib/schema';
+import { count, countFrom, flag, oneOf, text, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { budgetOwnerOf, isExempt, OwnBudgets } from '../../rules/budgets';
 import { allowsUrgent, type UrgentMessage, UrgentMessages, UrgentOptOuts } from '../../rules/escalations';
 import { command, event, feature, listed, personalScope, query, type Result, roomCommand } from '../../rules/feature';
+import { refuseWhileOnCall } from '../../rules/paging-rights';
 import { refuseResponse } from '../../rules/preconditions';
 import { isLockedOut, isReachable, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
+import { PagingCards } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
-import { partnersIn, type Room } from '../../state/rooms';
+import { partnersIn } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { type MessageId, messageKey, table } from '../../state/table';
+import { type MessageId, messageKey } from '../../state/table';
 import { groupNumbered } from '../../state/user-groups';
-import { VERSION_0_5 } from '../../values/cluster';
+import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
-import { PersonKey, withoutCommand } from '../../values/ids';
-import { DAY_MS, HOUR_MS, MAX_PAGED, MINUTE_MS, URGENT_PER_HOUR, URGENT_REPEAT_MS } from '../../values/limits';
+import { type PersonKey, withoutCommand } from '../../values/ids';
+import { DAY_MS, HOUR_MS, MAX_PAGED, MINUTE_MS, URGENT_REPEAT_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
 import { type StoredDetails, storedDetails } from '../../values/notified';
 import { refuse } from '../../values/refusals';
 import { replyDetailsIn, rootOf } from '../../values/replies';
 import { Texts } from '../../values/text';
-import {
-  formatUrgency,
-  type PageRecipients,
-  URGENCY_DETAILS,
-  type Urgency,
-  type UrgencyDetails,
-} from '../../values/urgency';
+import { formatUrgency, type PageRecipients, URGENCY_DETAILS, type Urgency } from '../../values/urgency';
+import { setRecipients, settle } from '../notifications/inbox';
+import { pushUrgent } from '../notifications/push';
 import { ignores } from '../settings/settings';
-import { setRecipients, settle } from './inbox';
-import { pushUrgent } from './push';
+import { hasOpenClient, workingContactMethods } from './coverage';
+import { acknowledgeCard, refuseResponder } from './responses';
+import { allowanceOf, announce, inTurns, saveUrgent, UrgentAllowances, useAllowance } from './urgent-state';
 
 /** How long after it was posted an unanswered message stays in the inboxes, and can be acknowledged. */
 const KEPT_MS = 7 * DAY_MS;
 const UNANSWERED_REPLY = 'Nobody has acknowledged this urgent message within an hour. It is no longer repeated.';
-
-/**
- * When each budget owner sent their latest urgent messages, on the log's monotonic clock, for the hourly limit. Deleted
- * messages still count.
- */
-const UrgentAllowances = table('urgentAllowances', {
-  row: record({ payer: PersonKey, sentAt: listOf(count, URGENT_PER_HOUR.trusted) }),
-  key: ({ payer }) => payer,
-  bounds: (limits) => ({ rows: limits.people }),
-  deleteOn: { personForgotten: ['key'] },
-  since: VERSION_0_5,
-});
 
 // ---- Posting ------------------------------------------------------------------------------------------------------
 
@@ -109,27 +95,6 @@ export function beginEscalation(
   return typeof row !== 'string';
 }
 
-/**
- * How many urgent messages the sender's budget owner may send in an hour, and the times of those sent in the last hour.
- */
-function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
-  const budgetOwner = budgetOwnerOf(state, sender);
-  const isTrusted =
-    state.isAdmin(budgetOwner) || state.table(OwnBudgets).has(budgetOwner) || isExempt(state, budgetOwner);
-  const { sentAt = [] } = state.table(UrgentAllowances).get(budgetOwner) ?? {};
-  const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
-  return { budgetOwner, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
-}
-
-/**
- * Whether an account has used less than this fraction of its hourly limit of urgent messages.
- * @param now the log's monotonic clock
- */
-export function hasAllowance(state: ChatState, sender: PersonKey, now: number, share: number): boolean {
-  const { allowance, sentAt } = allowanceOf(state, sender, now);
-  return sentAt.length < share * allowance;
-}
-
 /** Whether the recipients of an urgent message include all of these people and groups. */
 export function pagesAll(row: UrgentMessage, { people, groups }: PageRecipients): boolean {
   const hasGroup = (group: number) => row.groups.some((one) => one.group === group);
@@ -145,10 +110,9 @@ function newRow(
 ): UrgentMessage | 'no-recipient' | 'over-allowance' {
   if (people.length + numbers.length === 0) return 'no-recipient';
   const { budgetOwner, allowance, sentAt } = allowanceOf(state, sender.key, now);
-  const allowances = state.table(UrgentAllowances);
   const messages = state.table(UrgentMessages);
   if (sentAt.length >= allowance) return 'over-allowance';
-  allowances.put({ payer: budgetOwner, sentAt: [...sentAt, now] });
+  useAllowance(state, sender.key, now);
   const finished = messages.find('payer', budgetOwner).filter((row) => row.state !== 'waiting');
   const rank = (row: UrgentMessage) => Number(row.state === 'acknowledged');
   messages.deleteAll(finished.sort((a, b) => rank(a) - rank(b) || b.position - a.position).slice(allowance - 1));
@@ -179,6 +143,19 @@ function mayBePaged(state: ChatState, person: Person | undefined, room: string, 
   return person.state === 'active' && !isBot(person) && !ignores(state, person.key, author);
 }
 
+/** Whether a page can get a person's attention, so that a fallback group should wait for them. */
+function mayBeWoken(state: ChatState, person: Person): boolean {
+  return (
+    !state.isEnabled(VERSION_0_6) || hasOpenClient(state, person) || workingContactMethods(state, person).length > 0
+  );
+}
+
+/** Whether one of an escalation's groups has a fallback group that has not been paged yet. */
+function hasFallbackLeft(state: ChatState, { groups }: UrgentMessage): boolean {
+  const fallbacks = groups.flatMap(({ group }) => groupNumbered(state, group)?.fallback?.group ?? []);
+  return state.isEnabled(VERSION_0_6) && fallbacks.some((next) => !groups.some(({ group }) => group === next));
+}
+
 /**
  * Takes one step of an escalation: pages the mentioned people, and the current members of the groups and of each
  * fallback group that is due.
@@ -204,13 +181,19 @@ function page(application: Application, row: UrgentMessage): void {
     if (found.length === 0) emptyGroups.push(group.name);
     const { fallback } = group;
     if (!fallback || groups.some((one) => one.group === fallback.group)) continue;
-    const at = Math.min(since + fallback.afterMinutes * MINUTE_MS, found.length === 0 ? now : Number.POSITIVE_INFINITY);
+    const mayAnswer = found.some((one) => mayBeWoken(state, state.personNumbered(one) as Person));
+    const at = Math.min(since + fallback.afterMinutes * MINUTE_MS, mayAnswer ? Number.POSITIVE_INFINITY : now);
     if (at <= now) groups.push({ group: fallback.group, since: at, via: 'fallback' });
     else dueAt = Math.min(dueAt, at);
   }
   const all = inTurns(lists.reverse());
   const paged = all.slice(0, MAX_PAGED);
-  save(application, { ...row, groups, called: [...new Set([...paged, ...row.called])].slice(0, MAX_PAGED), dueAt });
+  saveUrgent(application, {
+    ...row,
+    groups,
+    called: [...new Set([...paged, ...row.called])].slice(0, MAX_PAGED),
+    dueAt,
+  });
   for (const person of paged)
     pushUrgent(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now });
   work.chargeRecipients(row.payer, paged.length);
@@ -233,14 +216,8 @@ export function moveEscalation(application: Application, row: UrgentMessage): vo
   const { index, position } = runs.at(-1) as EventRun;
   markUrgent(application, runs.length - 1);
   const moved = { ...row, index, position, root: index };
-  save(application, moved);
+  saveUrgent(application, moved);
   announce(application, moved, { state: row.state, called: row.state === 'waiting' ? row.called : undefined });
-}
-
-/** Merges the lists round-robin, so that a large group cannot crowd out a small one. Each person appears only once. */
-function inTurns(lists: readonly (readonly number[])[]): readonly number[] {
-  const longest = Math.max(...lists.map(({ length }) => length));
-  return [...new Set(Array.from({ length: longest }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat())];
 }
 
 /**
@@ -250,7 +227,7 @@ function inTurns(lists: readonly (readonly number[])[]): readonly number[] {
 export function giveUp(application: Application, row: UrgentMessage, reply: string, notified: readonly number[]): void {
   const { state, runs } = application;
   const { room, index: target, root } = row;
-  save(application, { ...row, state: 'unanswered' });
+  saveUrgent(application, { ...row, state: 'unanswered' });
   announce(application, row, { state: 'unanswered' });
   const to = notified.filter((one) => isReachable(state, state.personNumbered(one), room));
   const details = { bot: true, threadOnly: false, root: root === target ? undefined : root, notified: { mention: to } };
@@ -259,27 +236,6 @@ export function giveUp(application: Application, row: UrgentMessage, reply: stri
   const { index, position } = runs.at(-1) as EventRun;
   const facts = { author: 0, isOfBot: true, hasMentions: false, root, threadOnly: false };
   if (!isConversation(room)) setRecipients(state, { room, index, position, ...facts, to, late: [], addressed: [] });
-}
-
-function save(application: Application, row: UrgentMessage): void {
-  const { state } = application;
-  state.table(UrgentMessages).put(row);
-  for (const { key } of row.called.flatMap((one) => state.personNumbered(one) ?? []))
-    application.onAttentionChanged(key, row.room);
-}
-
-/**
- * Adds an `urgency` event with the new state of an urgent message. The event has no author, or erasing the person who
- * acknowledged the message would make it look unanswered.
- */
-export function announce(
-  application: Application,
-  message: MessageId,
-  details: UrgencyDetails,
-  nick = NOTICE_SENDER_NICK,
-): void {
-  const room = application.state.roomsByKey.get(message.room) as Room;
-  application.addEvent(room, withoutCommand(nick), { kind: 'urgency', target: message.index, ...details });
 }
 
 /**
@@ -298,7 +254,8 @@ function dueMessages(state: ChatState, time: number): readonly UrgentMessage[] {
   const waiting = state
     .table(UrgentMessages)
     .find('state', 'waiting')
-    .filter(({ author }) => !isLockedOut(state, author))
+    // The steps of an alert's card are taken by escalation.ts.
+    .filter((row) => !isLockedOut(state, row.author) && state.table(PagingCards).ofMessage(row).length === 0)
     .map((row) => rescheduled(row, time));
   return waiting.filter(({ dueAt }) => dueAt <= time).sort((a, b) => a.dueAt - b.dueAt || a.position - b.position);
 }
@@ -311,7 +268,7 @@ function takeSteps(application: Application): void {
   const { state, time, work } = application;
   for (const [taken, row] of dueMessages(state, time).entries()) {
     if (taken > 0 && work.isSpent) application.cleanUp = 'partial';
-    else if (time < row.postedAt + HOUR_MS) page(application, row);
+    else if (time < row.postedAt + HOUR_MS || hasFallbackLeft(state, row)) page(application, row);
     else giveUp(application, row, UNANSWERED_REPLY, [row.author]);
   }
 }
@@ -319,11 +276,13 @@ function takeSteps(application: Application): void {
 // ---- Acknowledging ------------------------------------------------------------------------------------------------
 
 function recordAcknowledgement(application: Application, row: UrgentMessage, person: Person): void {
-  save(application, { ...row, state: 'acknowledged' });
+  const [card] = application.state.table(PagingCards).ofMessage(row);
+  if (card) return acknowledgeCard(application, person, card);
+  saveUrgent(application, { ...row, state: 'acknowledged' });
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
-  // Cancel the pages of this sender that are being held back for the same recipients in this room: the person who
-  // acknowledges is awake, and sees the other alert cards there. This does not apply if a monitoring system acknowledges.
+  // Under the rules of 0.5.0, a person's acknowledgement also cancels the pages of this sender that are held back for the
+  // same recipients in this room. No card is held under later rules.
   const cards = application.state.table(AlertCards);
   for (const card of isBot(person) ? [] : cards.find('author', row.author))
     if (card.held && card.room === row.room && pagesAll(row, card.held)) cards.put({ ...card, held: undefined });
@@ -341,7 +300,7 @@ export function acknowledgeFor(application: Application, message: MessageId, aut
 export function endEscalation(application: Application, message: MessageId): void {
   const row = application.state.table(UrgentMessages).get(messageKey(message));
   if (!row || row.state === 'acknowledged') return;
-  save(application, { ...row, state: 'acknowledged' });
+  saveUrgent(application, { ...row, state: 'acknowledged' });
   announce(application, row, { state: 'resolved' });
 }
 
@@ -360,23 +319,29 @@ function acknowledgeByReply(application: Application, sender: Person, reply: Eve
 
 const acknowledge = roomCommand('acknowledge', { index: countFrom(1) }, (request, { index }, room): Result => {
   const { application, state, person, actor } = request;
-  const row = mayRead(state, actor, room.key) && state.table(UrgentMessages).get(messageKey({ room: room.key, index }));
+  const message = { room: room.key, index };
+  const [card] = mayRead(state, actor, room.key) ? state.table(PagingCards).ofMessage(message) : [];
+  if (card) return refuseResponder(request, card) ?? void acknowledgeCard(application, person, card);
+  const row = mayRead(state, actor, room.key) && state.table(UrgentMessages).get(messageKey(message));
   if (!row) return refuse('not-urgent', index);
   // A person who was paged may always acknowledge, even if they are muted or the room is archived.
   if (!row.called.includes(person.number) && row.author !== person.number) {
+    if (person.role === 'guest' && state.isEnabled(VERSION_0_6)) return refuse('guest-not-paged');
     const isStranger = isBot(person) || person.role === 'anonymous';
     const refusal = isStranger ? refuse('only-people-acknowledge') : refuseResponse(state, room, actor);
     if (refusal) return refusal;
   }
   if (row.state !== 'acknowledged') recordAcknowledgement(application, row, person);
-}).publish('acknowledge an urgent message, which ends its repetitions; if somebody else was first, nothing changes');
+}).publish(
+  'acknowledge an urgent message, or the alerts that a card has paged for; if somebody else was first, nothing changes',
+);
 
 // ---- Settings and queries -----------------------------------------------------------------------------------------
 
 const allowUrgent = command('allow-urgent', { on: withDefault(flag, true) }, ({ state, person }, { on }): Result => {
   if (isBot(person)) return refuse('bot-settings');
   const optOuts = state.table(UrgentOptOuts);
-  return on ? optOuts.delete(person.key) : optOuts.put({ key: person.key });
+  return on ? optOuts.delete(person.key) : (refuseWhileOnCall(state, person) ?? optOuts.put({ key: person.key }));
 }).publish('let urgent messages through your pauses, quiet hours and muted rooms, as by default; on: false ends that');
 
 const ownSetting = query('urgent-setting', {
@@ -431,9 +396,12 @@ type Marks = { readonly urgency?: Urgency | undefined };
 const urgency = event('urgency', {
   details: URGENCY_DETAILS,
   format: (change) => `urgent message ${change.target}: ${formatUrgency(change)}`,
-  onTarget: (_: Marks, { state, called, leftOut, fallbacks, emptyGroups, byPerson, nick, time = 0 }): Marks => ({
-    urgency: { state, called, leftOut, fallbacks, emptyGroups, byPerson, nick, time },
-  }),
+  onTarget: (_: Marks, change): Marks => {
+    const { state, called, leftOut, fallbacks, emptyGroups, byPerson, nick, time = 0 } = change;
+    const { until, revision, more, toAdmins, carrier, dueAt } = change;
+    const ofAlerts = { until, revision, more, toAdmins, carrier, dueAt };
+    return { urgency: { state, called, leftOut, fallbacks, emptyGroups, byPerson, nick, time, ...ofAlerts } };
+  },
 });
 
 export const urgent = feature({

@@ -21,18 +21,18 @@ import { partnersIn } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { groupNumbered } from '../../state/user-groups';
 import { displayNameOf, FULL_NAME } from '../../values/display-names';
-import type { PersonKey } from '../../values/ids';
 import { Name } from '../../values/ids';
 import { MAX_MENTIONS } from '../../values/limits';
 import { isConversation } from '../../values/names';
 import { levelOf } from '../../values/notification-levels';
 import { nameIn } from '../../values/room-address';
+import { contactMethodProblem, MailSettings } from '../notifications/mail-state';
+import { resolveMentions } from '../notifications/named-mentions';
+import { type ContactMethod, isMailMethod, Pushes } from '../notifications/push';
 import { fullNameOf } from '../profiles/profiles';
 import { isPaused } from '../settings/quiet-hours';
 import { Settings } from '../settings/settings';
-import { MailSettings, mailProblem } from './mail-state';
-import { resolveMentions } from './named-mentions';
-import { type ContactMethod, isMailMethod, Pushes } from './push';
+import { hasOpenClient } from './coverage';
 
 /**
  * Why a message would not notify somebody. For an urgent message, `paused` and `quiet-hours` apply only if the person
@@ -41,25 +41,6 @@ import { type ContactMethod, isMailMethod, Pushes } from './push';
  */
 const Obstacle = oneOf(['not-joined', 'outside', 'declined', 'paused', 'quiet-hours', 'no-device', 'empty-group']);
 type Obstacle = Of<typeof Obstacle>;
-
-/** A contact method counts as broken after this many failures in a row. */
-const BROKEN_AFTER_FAILURES = 3;
-
-/** Why a contact method counts as broken; '' if it works. */
-export function contactMethodProblem(state: ChatState, person: PersonKey, method: ContactMethod): string {
-  if (isMailMethod(method)) return mailProblem(state) || state.table(MailSettings).of(person).refusal;
-  return method.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
-}
-
-/**
- * Whether a person has a client open. Sessions that use a token do not count, because they belong to programs, which
- * notify nobody.
- */
-export function hasOpenClient(state: ChatState, { key }: Person): boolean {
-  return state
-    .sessionsOf(key)
-    .some(({ online, device }) => online && state.credentialWithKey(device)?.kind !== 'token');
-}
 
 /**
  * Returns why no push notification or mail would reach a person now, regardless of the room; undefined if one would.

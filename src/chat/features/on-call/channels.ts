@@ -19,6 +19,7 @@ import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
 import {
   confirmationOf,
+  contactMethodProblem,
   isCurrent,
   MailService,
   MailSettings,
@@ -28,9 +29,10 @@ import {
   presentMailer,
   type TransactionalMail,
   TransactionalMails,
-} from './mail-state';
-import { type ContactMethod, isMailMethod, Pushes, presentSender, pushUrgent } from './push';
-import { contactMethodProblem, hasOpenClient, obstacleTo } from './unreachable';
+} from '../notifications/mail-state';
+import { type ContactMethod, isMailMethod, Pushes, presentSender, pushUrgent } from '../notifications/push';
+import { coverageGaps, hasOpenClient } from './coverage';
+import { obstacleTo } from './unreachable';
 
 /** How many failing contact methods are listed for admins. */
 const MAX_LISTED = 50;
@@ -143,17 +145,20 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
 const PROBLEM = { text, advice: text, isProblem: flag };
 
 const problems = query('channel-problems', {
-  summary: 'a failing mail server, the groups in which nobody can be reached, and failing contact methods; for admins',
+  summary:
+    'gaps in the coverage of webhooks, a failing mail server, groups in which nobody can be reached, and failing contact methods; for admins',
   row: PROBLEM,
   answer: (context) => {
     const { state, actor } = context;
-    return state.actsAsAdmin(actor) ? problemsOf(context) : onlyAdminsMay(state, actor, 'see account details');
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see account details');
+    const gaps = coverageGaps(state).map(({ text, advice, isProblem }) => ({ text, advice, isProblem }));
+    return [...gaps, ...problemsOf(context)];
   },
   format: (rows) => listed('problems', rows, (row) => row.text),
 });
 
 const forDoctor = query('channel-checkup', {
-  summary: 'the rows of channel-problems, for synod doctor',
+  summary: 'the rows of channel-problems without the gaps, which are health checks; for synod doctor',
   args: { hasMail: flag },
   row: PROBLEM,
   isForGateways: true,

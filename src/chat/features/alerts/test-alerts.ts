@@ -1,0 +1,52 @@
+/** A test alert takes the same way as a webhook's real alerts, and resolves itself once somebody owns it (ADR 100). */
+
+import { nameOrId, withDefault } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import { command, type Result } from '../../rules/feature';
+import { pagingRoomsOf, senderName } from '../../rules/paging-rights';
+import { AlertGroups } from '../../state/alerts';
+import { type TrackedAlert, TrackedAlerts } from '../../state/paging';
+import type { Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { alertKey, TEST_KEY } from '../../values/alerts';
+import { VERSION_0_6 } from '../../values/cluster';
+import { withoutCommand } from '../../values/ids';
+import { refuse } from '../../values/refusals';
+import { whyUnableToReport } from '../on-call/coverage';
+import { refuseOperator, visibleWebhook } from '../on-call/paging';
+import { applyReport, refuseOneMoreRoom } from './reports';
+
+const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request, { nick }): Result => {
+  const { application, state, person } = request;
+  const webhook = nick === '' || person.role === 'webhook' ? person : visibleWebhook(request, nick);
+  if ('code' in webhook) return webhook;
+  const { number } = webhook;
+  const refusal = refuseOperator(request, webhook);
+  if (refusal) return refusal;
+  if (whyUnableToReport(state, number)) return refuse('webhook-cannot-report', webhook.nick);
+  const { key: room } = pagingRoomsOf(state, number)[0] as Room;
+  const full = refuseOneMoreRoom(state, webhook, room);
+  if (full) return full;
+  // Each test pages, also if the last one has just been resolved.
+  if (!state.table(TrackedAlerts).get(alertKey(number, room, TEST_KEY))?.isFiring)
+    state.table(TrackedAlerts).delete(alertKey(number, room, TEST_KEY));
+  const { severity } = state.table(AlertGroups).of(String(number));
+  const text = `${person.nick} is testing whom ${webhook.nick} pages. Nothing is broken. Acknowledge this to end the test.`;
+  const alerts = [{ key: TEST_KEY, state: 'firing', severity, label: '' }] as const;
+  const card = { title: `Test alert from ${webhook.nick}`, text };
+  applyReport(application, withoutCommand(webhook.nick, number), room, { alerts, card, urgent: false });
+}).publish('let a bot or webhook fire a test alert, which pages like a real one and ends when it is acknowledged');
+
+export const testAlert = { ...test, since: VERSION_0_6 };
+
+export function acknowledgedTests(state: ChatState): readonly TrackedAlert[] {
+  const tests = state.table(TrackedAlerts).find('ownedTest', 1);
+  return tests.sort((a, b) => a.raised.revision - b.raised.revision);
+}
+
+export function endTest(application: Application, alert: TrackedAlert): void {
+  const { author, room, severity } = alert;
+  const alerts = [{ key: TEST_KEY, state: 'resolved', severity, label: '' }] as const;
+  const sender = withoutCommand(senderName(application.state, author), author);
+  applyReport(application, sender, room, { alerts, urgent: false });
+}

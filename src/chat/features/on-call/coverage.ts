@@ -1,0 +1,152 @@
+/**
+ * Coverage answers whom a webhook would page now, and why not the others (ADR 100). Paging, the health check, the admin
+ * page and the notices after a command all use it, so they cannot disagree. A *gap* is a reason why a webhook's next
+ * alert would not wake the people who are meant to be woken.
+ */
+
+import type { Request } from '../../rules/application';
+import { allowsUrgent } from '../../rules/escalations';
+import { tell } from '../../rules/notices';
+import { isOutsider, pagingRoomsOf, senderName, trustedGroupOf, withFallbacks } from '../../rules/paging-rights';
+import { refuseInRoom } from '../../rules/preconditions';
+import { isLockedOut } from '../../rules/visibility';
+import { AlertGroups } from '../../state/alerts';
+import { isBot, type Person } from '../../state/people';
+import type { Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { groupNumbered, type UserGroup } from '../../state/user-groups';
+import { asPerson } from '../../values/actor';
+import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
+import { MINUTE_MS } from '../../values/limits';
+import { contactMethodProblem, NO_MAILER } from '../notifications/mail-state';
+import { type ContactMethod, Pushes, presentSender } from '../notifications/push';
+
+/** The maximum number of gaps that are listed, and of people whom one gap names. */
+const MAX_GAPS = 32;
+const MAX_NAMED = 3;
+/** For rate limiting, computing one webhook's coverage costs as much as scanning this many table entries. */
+const ENTRIES_PER_WEBHOOK = 16;
+
+/** Somebody who is meant to be paged. Without an `obstacle`, a page would reach a contact method of theirs. */
+export interface Recipient {
+  readonly person: Person;
+  readonly obstacle: PagingObstacle | undefined;
+}
+
+/** A group that is paged once the first page has been unanswered for `afterMs`. */
+export interface Level {
+  readonly group: UserGroup;
+  readonly afterMs: number;
+  readonly recipients: readonly Recipient[];
+}
+
+export const isReached = ({ obstacle }: Recipient) => obstacle === undefined;
+
+/** Whether somebody is paged. One who has opted out or has no contact method still is, because a client may be open. */
+export const isPaged = ({ obstacle }: Recipient) => !obstacle || obstacle === 'declined' || obstacle === 'no-device';
+
+/** The contact methods through which a page would reach a person. */
+export function workingContactMethods(state: ChatState, { key }: Person): readonly ContactMethod[] {
+  // While the gateways restart or change over, no mail is sent to anybody. That is no reason to wake the fallback group.
+  const tolerated = presentSender(state) === '' ? ['', NO_MAILER] : [''];
+  const isConfirmed = ({ device }: ContactMethod) => !state.credentialWithKey(device)?.isUnconfirmed;
+  const { subscriptions = [] } = state.table(Pushes).get(key) ?? {};
+  return subscriptions.filter((one) => isConfirmed(one) && tolerated.includes(contactMethodProblem(state, key, one)));
+}
+
+/**
+ * Whether a person has a client open. Sessions that use a token do not count, because they belong to programs, which
+ * notify nobody.
+ */
+export function hasOpenClient(state: ChatState, { key }: Person): boolean {
+  return state
+    .sessionsOf(key)
+    .some(({ online, device }) => online && state.credentialWithKey(device)?.kind !== 'token');
+}
+
+/** @param isTrusted whether the sender's pages may add a member to a public room */
+export function recipientIn(state: ChatState, person: Person, room: Room, isTrusted: boolean): Recipient {
+  const mayBeAdded = isTrusted && !isOutsider(person, room) && person.rooms.size < state.limits.roomsPerPerson;
+  if (person.state === 'invited') return { person, obstacle: 'not-joined' };
+  if (isLockedOut(state, person.number)) return { person, obstacle: 'locked-out' };
+  if (!person.rooms.has(room.key) && !mayBeAdded) return { person, obstacle: 'outside' };
+  if (workingContactMethods(state, person).length === 0) return { person, obstacle: 'no-device' };
+  return { person, obstacle: allowsUrgent(state, person.key) ? undefined : 'declined' };
+}
+
+/** Returns a group and its fallbacks as they would be paged for a room. A group that reaches nobody delays no fallback. */
+export function levelsOf(state: ChatState, first: UserGroup | undefined, room: Room, isTrusted: boolean): Level[] {
+  let afterMs = 0;
+  return withFallbacks(state, first).map((group) => {
+    const people = group.members.flatMap((one) => state.personNumbered(one) ?? []);
+    const level = { group, afterMs, recipients: people.map((one) => recipientIn(state, one, room, isTrusted)) };
+    if (level.recipients.some(isReached)) afterMs += (group.fallback?.afterMinutes ?? 0) * MINUTE_MS;
+    return level;
+  });
+}
+
+export const reachesSomebody = ({ recipients }: Level) => recipients.some(isReached);
+
+/** Why a webhook could not report an alert now, as the end of a sentence; undefined if it could. */
+export function whyUnableToReport(state: ChatState, author: number): string | undefined {
+  const sender = state.personNumbered(author);
+  const rooms = pagingRoomsOf(state, author);
+  if (sender && isLockedOut(state, author)) return `it has no valid ${sender.role === 'bot' ? 'token' : 'URL'}`;
+  if (rooms.length === 0) return 'it is in no room';
+  if (sender && rooms.some((room) => refuseInRoom(state, room, asPerson(sender.key))))
+    return 'it may not post in its room';
+}
+
+/** Returns the worst gap of a webhook that has a group. It names no room, because the room may be private. */
+export function gapOf(state: ChatState, author: number): CoverageGap | undefined {
+  const group = groupNumbered(state, state.table(AlertGroups).get(String(author))?.group ?? 0);
+  if (!group) return undefined;
+  const sender = senderName(state, author);
+  const isTrusted = trustedGroupOf(state, author) !== undefined;
+  // An untrusted webhook causes only warnings. Otherwise its owner could page the admins by breaking it.
+  const gap = (text: string, advice: string, isProblem = false) => {
+    return { sender, text, advice, isProblem: isProblem && isTrusted };
+  };
+  const why = whyUnableToReport(state, author);
+  if (why)
+    return gap(`${sender} cannot page @${group.name}, because ${why}`, 'repair it, or turn its paging off', true);
+  const chains = pagingRoomsOf(state, author).map((room) => levelsOf(state, group, room, isTrusted));
+  const unreachable = chains.find((levels) => !levels.some(reachesSomebody));
+  const level = (unreachable ?? chains.flat()).find((one) => !reachesSomebody(one));
+  if (level) {
+    const reasons = level.recipients
+      .slice(0, MAX_NAMED)
+      .map(({ person, obstacle }) => `${person.nick} ${OBSTACLES[obstacle as PagingObstacle]}`);
+    const whom = `nobody in @${level.group.name}${unreachable && level.group.fallback ? ' or its fallbacks' : ''}`;
+    const text = `the pages of ${sender} reach ${whom}: ${reasons.join(', ') || 'the group is empty'}`;
+    return gap(text, 'put somebody on call who has push notifications or e-mail', unreachable !== undefined);
+  }
+  if (isTrusted) return undefined;
+  return gap(
+    `${sender} pages @${group.name} only within its owner's hourly limit, because no admin or manager has confirmed it`,
+    `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`,
+  );
+}
+
+/** Lists the gaps of all webhooks, the problems first. */
+export function coverageGaps(state: ChatState): readonly CoverageGap[] {
+  const rules = state.table(AlertGroups).rows();
+  const gaps = rules.flatMap(({ author }) => gapOf(state, author) ?? []);
+  return gaps.sort((a, b) => Number(b.isProblem) - Number(a.isProblem)).slice(0, MAX_GAPS);
+}
+
+/**
+ * Call this before a command that may change the coverage.
+ * @returns a function to call after the command, which tells its sender of the gaps that it has opened
+ */
+export function watchCoverage({ application, state, person }: Request): () => void {
+  application.work.chargeScan(person.key, ENTRIES_PER_WEBHOOK * state.table(AlertGroups).size);
+  const known = new Set(coverageGaps(state).map(({ text }) => text));
+  return () => {
+    const opened = coverageGaps(state).filter(({ text }) => !known.has(text));
+    const sentences = opened.slice(0, MAX_NAMED).map(({ text, advice }) => `Now ${text}. What to do: ${advice}.`);
+    // A guest is not told, because a gap names people whom the guest may not see.
+    const mayKnow = !isBot(person) && state.people.get(person.key)?.state === 'active' && !state.isGuest(person.key);
+    if (mayKnow && sentences.length > 0) tell(application, person.key, sentences.join('\n'));
+  };
+}

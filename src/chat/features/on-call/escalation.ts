@@ -1,0 +1,261 @@
+/**
+ * The controller that pages for alerts (ADR 100). `review` gathers the facts about one webhook's unowned cards, asks
+ * decision.ts whether a page is due, sends it, and makes each card show its state. It runs after every change to a card,
+ * and in a sweep whenever a page has become due.
+ *
+ * A page is sent as an urgent message (urgent.ts): its carrier gets a row in `UrgentMessages`, from which the clients and
+ * the contact methods learn whom it pages.
+ */
+
+import type { Application } from '../../rules/application';
+import { UrgentMessages } from '../../rules/escalations';
+import type { Now } from '../../rules/feature';
+import { trustedGroupOf } from '../../rules/paging-rights';
+import { isLockedOut } from '../../rules/visibility';
+import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
+import {
+  AlertEscalations,
+  escalationKey,
+  type PagingCard,
+  PagingCards,
+  PagingSettings,
+  toPagingTime,
+  toWallTime,
+} from '../../state/paging';
+import type { Person } from '../../state/people';
+import { conversationOf, type Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { type MessageId, messageKey } from '../../state/table';
+import { groupNumbered } from '../../state/user-groups';
+import { alertKey, isAtLeast } from '../../values/alerts';
+import { NOTICE_SENDER } from '../../values/ids';
+import { HOUR_MS, MAX_PAGED } from '../../values/limits';
+import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
+import type { UrgencyDetails } from '../../values/urgency';
+import { pushUrgent } from '../notifications/push';
+import { ignores } from '../settings/settings';
+import {
+  gapOf,
+  isPaged,
+  isReached,
+  type Level,
+  levelsOf,
+  type Recipient,
+  reachesSomebody,
+  recipientIn,
+} from './coverage';
+import { decide, dueAtOf, escalationStart, isCarried, isRepetition, NO_HISTORY, type Page } from './decision';
+import { hasOwned } from './ownership';
+import { announce, hasAllowance, inTurns, saveUrgent, useAllowance } from './urgent-state';
+
+/** How long a webhook's recent pages are remembered after the last one. */
+const HISTORY_MS = 2 * HOUR_MS;
+
+/** The people whom a page goes to now. */
+interface Audience {
+  /** Their numeric IDs. There may be more than one page can go to. */
+  readonly people: readonly number[];
+  /** The groups that are due, and the fallback groups among them. */
+  readonly levels: readonly Level[];
+  readonly fallbacks: readonly Level[];
+  /** Whether the cards reach the threshold of a trusted webhook, so that no hourly limit applies. */
+  readonly isTrusted: boolean;
+  /** Whether the admins are paged because nobody in the groups can be reached. */
+  readonly needsAdmins?: boolean;
+  /** Whether that reaches no admin either, and some are left out because they are not in the room. */
+  readonly leavesOutAdmins?: boolean;
+}
+
+function audienceOf(state: ChatState, cards: readonly PagingCard[], elapsedMs: number): Audience {
+  const { author, room: key, mentioned } = cards[0] as PagingCard;
+  const room = state.roomsByKey.get(key) as Room;
+  if (isConversation(key)) {
+    const admins = conversationOf(key).filter((one) => state.admins.has(one));
+    const people = admins.map((one) => (state.people.get(one) as Person).number);
+    return { people: people.filter((one) => !isLockedOut(state, one)), levels: [], fallbacks: [], isTrusted: true };
+  }
+  const rule = state.table(AlertGroups).get(String(author));
+  const group = rule && cards.some(({ severity }) => isAtLeast(severity, rule.severity)) ? rule.group : 0;
+  const isTrusted = group > 0 && trustedGroupOf(state, author) !== undefined;
+  const own = levelsOf(state, groupNumbered(state, group), room, isTrusted);
+  const others = mentioned?.groups.map((one) => levelsOf(state, groupNumbered(state, one), room, false)) ?? [];
+  const dueIn = (chain: readonly Level[]) => chain.filter(({ afterMs }) => afterMs <= elapsedMs);
+  const levels = [own, ...others].flatMap(dueIn);
+
+  const needsAdmins = isTrusted && !own.some(reachesSomebody);
+  const admins = needsAdmins ? [...state.admins].sort().map((one) => state.people.get(one) as Person) : [];
+  const inTheirPlace = admins.map((one) => recipientIn(state, one, room, true));
+  const named = mentioned?.people.flatMap((one) => state.personNumbered(one) ?? []) ?? [];
+  const numbersOf = (recipients: readonly Recipient[], mayIgnore: boolean) =>
+    recipients
+      .filter((one) => isPaged(one) && !(mayIgnore && ignores(state, one.person.key, author)))
+      // Those who can be reached come first, in case there are more than one page can go to.
+      .sort((a, b) => Number(isReached(b)) - Number(isReached(a)))
+      .flatMap(({ person }) => (person.number === author || person.role === 'bot' ? [] : person.number));
+  const lists = [
+    numbersOf(inTheirPlace, false),
+    ...levels.toReversed().map((level) => numbersOf(level.recipients, !isTrusted || !own.includes(level))),
+    numbersOf(
+      named.map((one) => recipientIn(state, one, room, false)),
+      true,
+    ),
+  ];
+  const fallbacks = [own, ...others].flatMap((chain) => dueIn(chain).slice(1));
+  const leavesOutAdmins = !inTheirPlace.some(isReached) && inTheirPlace.some(({ obstacle }) => obstacle === 'outside');
+  return { people: inTurns(lists), levels, fallbacks, isTrusted, needsAdmins, leavesOutAdmins };
+}
+
+/** Whether an admin's copy of one of Synod's own alerts need not page, because another copy pages the admins' chosen group. */
+function isDelegated(state: ChatState, { author, room, cardKey }: PagingCard): boolean {
+  if (author !== 0 || !isConversation(room) || !trustedGroupOf(state, 0) || gapOf(state, 0)?.isProblem) return false;
+  const copy = state.table(PagingCards).get(alertKey(0, state.table(PagingSettings).of('0').room, cardKey));
+  return copy !== undefined && copy.unowned > 0;
+}
+
+/** Returns the facts on which the next page of an escalation depends; undefined if it has nothing to page for. */
+function situationOf(state: ChatState, key: string, { time, monotonicTime }: Now) {
+  const now = toPagingTime(state, time);
+  const unowned = state.table(PagingCards).find('unowned', key);
+  const cards = unowned.filter((card) => !isDelegated(state, card)).sort((a, b) => a.index - b.index);
+  const [first] = cards;
+  if (!first || isLockedOut(state, first.author) || state.table(PagingSettings).of(String(first.author)).snooze) return;
+  const escalation = state.table(AlertEscalations).get(key);
+  const audience = audienceOf(state, cards, now - escalationStart(cards, now));
+  const earlier = cards.some(({ paged }) => paged) ? (escalation?.recipients ?? []) : [];
+  const sender = state.personNumbered(first.author);
+  return {
+    now,
+    cards,
+    audience,
+    earlier,
+    history: escalation ?? NO_HISTORY,
+    hasNewRecipient: audience.people.slice(0, MAX_PAGED).some((one) => !earlier.includes(one)),
+    isOverAllowance: !audience.isTrusted && sender !== undefined && !hasAllowance(state, sender.key, monotonicTime, 1),
+  };
+}
+type Facts = NonNullable<ReturnType<typeof situationOf>>;
+
+/** Returns the page that an escalation must send now, if any. */
+export function duePage(state: ChatState, key: string, now: Now): Page | undefined {
+  const facts = situationOf(state, key, now);
+  return facts && decide(facts, facts.now);
+}
+
+/** The keys of the escalations that have unowned alerts, in the same order on every server. */
+export function openEscalations(state: ChatState): readonly string[] {
+  return Array.from(state.table(PagingCards).values('unowned'), String).sort();
+}
+
+/** Returns the cards of an escalation whose pages reach neither its groups nor an admin. */
+export function unreachableCards(state: ChatState, key: string, now: Now): readonly PagingCard[] {
+  const facts = situationOf(state, key, now);
+  return facts?.audience.leavesOutAdmins ? facts.cards.filter(({ paged }) => paged) : [];
+}
+
+/** Sends the pages that are due for the escalations of these cards, and announces each card's state if it has changed. */
+export function review(application: Application, changed: readonly (PagingCard | undefined)[]): void {
+  const { state, work } = application;
+  const table = state.table(PagingCards);
+  const cards = changed.flatMap((one) => one ?? []);
+  for (const key of new Set(cards.map(escalationKey))) {
+    let facts = situationOf(state, key, application);
+    const page = facts && decide(facts, facts.now);
+    if (facts && page) {
+      sendPage(application, page, facts);
+      facts = situationOf(state, key, application);
+    }
+    const ofKey = [...cards.filter((one) => escalationKey(one) === key), ...table.find('unowned', key)];
+    work.chargeScan(state.personNumbered(ofKey[0]?.author ?? 0)?.key ?? '', ofKey.length - 1);
+    const present = [...new Set(ofKey.flatMap((one) => table.ofMessage(one)))];
+    for (const card of present.sort((a, b) => a.index - b.index)) show(application, card, facts);
+  }
+}
+
+function sendPage(application: Application, { carrier, cards, history }: Page, facts: Facts): void {
+  const { state, time, monotonicTime, work } = application;
+  const { now, audience, earlier } = facts;
+  const { author, room, mentioned, index } = carrier;
+  const sender = state.personNumbered(author);
+  const people = audience.people.slice(0, MAX_PAGED).map((one) => state.personNumbered(one) as Person);
+  if (sender && !audience.isTrusted && people.length > 0 && !cards.every(isRepetition))
+    useAllowance(state, sender.key, monotonicTime);
+  for (const { key, rooms } of isConversation(room) ? [] : people)
+    if (!rooms.has(room)) application.enter(state.editPerson(key), state.editRoom(room), undefined, sender?.nick);
+
+  const recipients = [...new Set([...people.map(({ number }) => number), ...earlier])].slice(0, MAX_PAGED);
+  const keptUntil = monotonicTime + HISTORY_MS;
+  state.table(AlertEscalations).put({ author, room, mentioned, ...history, recipients, keptUntil });
+  const revision = state.position + 1;
+  for (const card of cards) {
+    const paged = { firstAt: card.paged?.firstAt ?? now, lastAt: now, revision, carrier: index };
+    // Clearing `shown` makes the carrier announce this page even if it has announced the last one, so that open clients ring.
+    state.table(PagingCards).put({ ...card, paged, shown: card === carrier ? '' : card.shown });
+  }
+  const { position } = setPaging(application, carrier, recipients);
+  for (const { key } of people) pushUrgent(state, key, { room, index, position, time });
+  work.chargeRecipients(sender?.key ?? '', people.length);
+}
+
+/** Makes a card an urgent message that pages these people. */
+function setPaging(application: Application, card: PagingCard, called: readonly number[]): AlertCard {
+  const { state, time, monotonicTime } = application;
+  const { author, room, index } = card;
+  const [message] = state.table(AlertCards).ofMessage(card) as [AlertCard];
+  const payer = state.personNumbered(author)?.key ?? NOTICE_SENDER;
+  const where = { room, index, position: message.position, root: index };
+  const when = { postedAt: time, dueAt: time, keptUntil: monotonicTime + HOUR_MS };
+  saveUrgent(application, { ...where, author, payer, people: [], groups: [], called, state: 'waiting', ...when });
+  return message;
+}
+
+/** Ends a card's urgent message. Its row stays for an hour, so that the waiting notifications are withdrawn. */
+function endPaging(application: Application, card: MessageId): void {
+  const row = application.state.table(UrgentMessages).get(messageKey(card));
+  if (row && row.state !== 'acknowledged')
+    saveUrgent(application, { ...row, state: 'acknowledged', keptUntil: application.monotonicTime + HOUR_MS });
+}
+
+/** Returns the state that a card should show; undefined to leave it as it is. */
+function stateOf(state: ChatState, card: PagingCard, facts: Facts | undefined): UrgencyDetails | undefined {
+  const { author, index, unowned, paged, owner, shown } = card;
+  const ownedBy = (byPerson: number, until?: number) =>
+    ({ state: 'acknowledged', byPerson, until: until && toWallTime(state, until) }) as const;
+  const { snooze } = state.table(PagingSettings).of(String(author));
+  if (unowned === 0 && owner && hasOwned(state, card, 'info')) return ownedBy(owner.person, owner.snoozedUntil);
+  if (unowned === 0) return shown === '' || shown.startsWith('acknowledged') ? undefined : { state: 'resolved' };
+  if (snooze) return ownedBy(snooze.person, snooze.until);
+  if (!facts?.cards.some((one) => one.index === index)) return undefined;
+  if (paged && isCarried(card, facts.cards))
+    return paged.carrier === index ? pagingState(card, facts) : { state: 'held', carrier: paged.carrier };
+  if (facts.isOverAllowance && !isRepetition(card)) return { state: 'over-allowance' };
+  return { state: 'held', dueAt: toWallTime(state, dueAtOf(card, facts)) };
+}
+
+function pagingState({ index, paged }: PagingCard, { cards, audience }: Facts): UrgencyDetails {
+  const { people, levels, fallbacks, needsAdmins } = audience;
+  const namesOf = (some: readonly Level[]) => (some.length > 0 ? some.map(({ group }) => group.name) : undefined);
+  const carried = cards.filter((one) => one.index !== index && one.paged?.carrier === index);
+  return {
+    state: 'waiting',
+    called: people.slice(0, MAX_PAGED),
+    leftOut: Math.max(0, people.length - MAX_PAGED) || undefined,
+    fallbacks: namesOf(fallbacks),
+    emptyGroups: namesOf(levels.filter(({ recipients }) => !recipients.some(isPaged))),
+    toAdmins: needsAdmins || undefined,
+    more: carried.reduce((sum, { unowned }) => sum + unowned, 0) || undefined,
+    revision: paged?.revision,
+  };
+}
+
+/** Announces a card's state if it has changed, and starts or ends the card's urgent message to match. */
+function show(application: Application, card: PagingCard, facts: Facts | undefined): void {
+  const { state } = application;
+  const details = stateOf(state, card, facts);
+  if (details?.state !== 'waiting') endPaging(application, card);
+  if (!details) return;
+  const shown = [details.state, details.byPerson, details.until, details.carrier, details.dueAt].join();
+  if (shown === card.shown) return;
+  state.table(PagingCards).put({ ...card, shown });
+  if (details.state === 'waiting') setPaging(application, card, facts?.earlier ?? []);
+  announce(application, card, details, state.personNumbered(details.byPerson ?? 0)?.nick ?? NOTICE_SENDER_NICK);
+}

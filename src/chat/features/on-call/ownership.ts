@@ -1,0 +1,166 @@
+/**
+ * Tracks who owns each alert (ADR 100). An alert is *owned* while somebody's acknowledgement or snooze covers it. The
+ * functions here change the rows of alerts; `refreshCard` then sums up a card's rows, and escalation.ts pages for it.
+ */
+
+import type { Application } from '../../rules/application';
+import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
+import {
+  type Owner,
+  type PagingCard,
+  PagingCards,
+  PagingSettings,
+  severityKey,
+  type TrackedAlert,
+  TrackedAlerts,
+  toPagingTime,
+} from '../../state/paging';
+import type { ChatState } from '../../state/state';
+import type { MessageId } from '../../state/table';
+import { isAtLeast, OVERFLOW_KEY, SEVERITIES, type Severity } from '../../values/alerts';
+import { DAY_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
+import type { PageRecipients } from '../../values/urgency';
+
+/** An alert that returns within this time keeps its owner, or its place in the escalation. */
+const RETURN_MS = 30 * MINUTE_MS;
+/** The owner of an alert that still fires is reminded of it at this interval. */
+export const REMINDER_MS = DAY_MS;
+/** An acknowledgement of alerts that could not be stored lasts only this long, because any report of them may be news. */
+const OVERFLOW_EXPIRY_MS = 30 * MINUTE_MS;
+/** A new card is a follow-up if this many owned cards have the same title apart from its numbers. */
+const SIMILAR_CARDS = 3;
+
+type Reported = Pick<TrackedAlert, 'author' | 'room' | 'key' | 'index' | 'severity'>;
+
+/** Returns when the sweep must next look at a firing alert with this owner. */
+function ownerDueAt(owner: Owner | undefined, now: number): number | undefined {
+  return owner && (owner.snoozedUntil ?? now + REMINDER_MS);
+}
+
+/** Whether an acknowledgement or a snooze still covers an alert that is reported as firing now. */
+function stillCovers(state: ChatState, owner: Owner, { author, key, severity }: Reported, now: number): boolean {
+  const { expiryMinutes } = state.table(PagingSettings).of(String(author));
+  const expiryMs = key === OVERFLOW_KEY ? OVERFLOW_EXPIRY_MS : expiryMinutes * MINUTE_MS;
+  return isAtLeast(owner.severity, severity) && now < (owner.snoozedUntil ?? owner.at + expiryMs);
+}
+
+/** Records that an alert is reported as firing. @returns whether its card must be refreshed */
+export function onFiring({ state, time }: Application, alert: Reported): boolean {
+  const { author, room, key, index, severity } = alert;
+  const now = toPagingTime(state, time);
+  const tracked = state.table(TrackedAlerts);
+  const row = { author, room, key, index, severity, isFiring: true, raised: { revision: state.position + 1, at: now } };
+  const found = tracked.get(TrackedAlerts.key(row));
+  const known = found && (found.isFiring || now < (found.dueAt as number)) ? found : undefined;
+  const isSame = known?.owner
+    ? stillCovers(state, known.owner, alert, now)
+    : known?.index === index && isAtLeast(known.severity, severity);
+  if (!known || !isSame) tracked.put(row);
+  else if (known.isFiring && known.severity === severity) return false;
+  else tracked.put({ ...row, raised: known.raised, owner: known.owner, dueAt: ownerDueAt(known.owner, now) });
+  return true;
+}
+
+/** Records that an alert is resolved, by its monitor or by hand. */
+export function onEnded({ state, time }: Application, alert: Reported): void {
+  const tracked = state.table(TrackedAlerts);
+  const known = tracked.get(TrackedAlerts.key(alert as TrackedAlert));
+  if (!known?.isFiring) return;
+  const dueAt = Math.max(toPagingTime(state, time) + RETURN_MS, known.owner?.snoozedUntil ?? 0);
+  tracked.put({ ...known, isFiring: false, dueAt });
+}
+
+/** Makes a person the owner of these alerts, until `snoozedUntil` or else until the acknowledgement expires. */
+export function takeOwnership(state: ChatState, alerts: readonly TrackedAlert[], owner: Omit<Owner, 'severity'>): void {
+  for (const alert of alerts) {
+    const owned = { ...owner, severity: alert.severity };
+    const keptUntil = Math.max(owner.at + RETURN_MS, owner.snoozedUntil ?? 0);
+    const dueAt = alert.isFiring ? ownerDueAt(owned, owner.at) : keptUntil;
+    state.table(TrackedAlerts).put({ ...alert, owner: owned, dueAt });
+  }
+}
+
+/** Takes these alerts from their owners. They count as raised long ago, so they page without the wait of a follow-up. */
+export function release(state: ChatState, alerts: readonly TrackedAlert[]): void {
+  const tracked = state.table(TrackedAlerts);
+  const raised = { revision: state.position + 1, at: 0 };
+  for (const alert of alerts) {
+    if (alert.isFiring) tracked.put({ ...alert, raised, owner: undefined, dueAt: undefined });
+    else tracked.delete(TrackedAlerts.key(alert));
+  }
+}
+
+/** The severities for which a card pages, the lowest first. Synod's own alerts page if they are critical. */
+function pagingSeverities(state: ChatState, author: number, mentioned: PageRecipients | undefined) {
+  const threshold = author === 0 ? 'critical' : state.table(AlertGroups).get(String(author))?.severity;
+  return SEVERITIES.filter((one) => mentioned || (threshold && isAtLeast(one, threshold)));
+}
+
+/** Whether a card has an owned alert of at least this severity, which fires or has just ended. */
+export function hasOwned(state: ChatState, card: MessageId, least: Severity): boolean {
+  const isOwned = (one: Severity) => state.table(TrackedAlerts).count('owned', severityKey(card, one)) > 0;
+  return SEVERITIES.some((one) => isAtLeast(one, least) && isOwned(one));
+}
+
+/** Whether people have already acknowledged alerts like this card's, on it or on the cards of the same rolling outage. */
+function isFollowUp({ state, work }: Application, card: AlertCard, severity: Severity): boolean {
+  if (hasOwned(state, card, severity)) return true;
+  const shapeOf = ({ content }: AlertCard) => content.title?.replace(/\d+/g, '0');
+  const shape = shapeOf(card);
+  const owned = state
+    .table(PagingCards)
+    .find('author', card.author)
+    .filter((one) => one.owner && one.room === card.room && hasOwned(state, one, severity));
+  work.chargeScan(state.personNumbered(card.author)?.key ?? '', owned.length);
+  const cards = owned.flatMap((one) => state.table(AlertCards).ofMessage(one)).filter(({ isExpired }) => !isExpired);
+  return shape !== undefined && cards.filter((one) => shapeOf(one) === shape).length >= SIMILAR_CARDS;
+}
+
+function merged(a: PageRecipients, b: PageRecipients): PageRecipients {
+  const union = (list: keyof PageRecipients) => [...new Set([...a[list], ...b[list]])].slice(0, MAX_MENTIONS);
+  return { people: union('people'), groups: union('groups') };
+}
+
+/**
+ * Sums up a card's alerts in its row of `PagingCards`. Call it after any of them has changed, or the threshold has.
+ * @param change `mentioned` has the people whom an urgent report mentions, and `owner` is set by an acknowledgement or a snooze
+ * @returns the row; undefined if the card has never had anything to page for
+ */
+export function refreshCard(
+  application: Application,
+  card: AlertCard,
+  change: Pick<PagingCard, 'mentioned' | 'owner'> = {},
+): PagingCard | undefined {
+  const { state } = application;
+  const { author, room, cardKey, index } = card;
+  const tracked = state.table(TrackedAlerts);
+  const [before] = state.table(PagingCards).ofMessage(card);
+  const wasWaiting = before !== undefined && before.unowned > 0;
+  const earlier = before?.mentioned;
+  const mentioned = wasWaiting && earlier && change.mentioned ? merged(earlier, change.mentioned) : change.mentioned;
+  const severities = pagingSeverities(state, author, mentioned ?? earlier);
+  const counts = severities.map((one) => tracked.count('unowned', severityKey(card, one)));
+  const unowned = counts.reduce((sum, one) => sum + one, 0);
+  const severity = severities.findLast((_, at) => counts[at]) ?? 'info';
+  // An owned alert that returns on a new card brings its owner along, whom the card must show.
+  const inherited = () => tracked.ofMessage(card).sort((a, b) => (a.key < b.key ? -1 : 1));
+  const isInherited = !before && severities[0] && hasOwned(state, card, severities[0]);
+  const owner =
+    change.owner ?? before?.owner ?? (isInherited ? inherited().find((one) => one.owner)?.owner : undefined);
+  if (!before && !owner && unowned === 0) return undefined;
+
+  let { waitingSince = 0, isFollowUp: follows = false, paged, shown = '' } = before ?? {};
+  const beginsToWait = unowned > 0 && (!wasWaiting || change.owner);
+  if (beginsToWait) {
+    const alerts = severities.flatMap((one) => tracked.find('unowned', severityKey(card, one)));
+    waitingSince = alerts.reduce((first, { raised }) => Math.min(first, raised.at), Number.POSITIVE_INFINITY);
+    // An alert that only returns continues its card's unanswered pages. Any other alert starts them anew.
+    if (alerts.some(({ raised }) => raised.revision > (paged?.revision ?? 0))) paged = undefined;
+  }
+  if (change.owner) paged = undefined;
+  if (beginsToWait || (unowned > 0 && severity !== before?.severity)) follows = isFollowUp(application, card, severity);
+  const summary = { unowned, severity, waitingSince, isFollowUp: follows, paged, owner, shown };
+  const row = { author, room, cardKey, index, mentioned: mentioned ?? earlier, ...summary };
+  state.table(PagingCards).put(row);
+  return row;
+}

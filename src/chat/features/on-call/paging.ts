@@ -1,0 +1,353 @@
+/** The commands, the queries and the timed work of paging for alerts (ADR 100). "Webhook" includes bots. */
+
+import { formatDuration } from '../../../lib/format';
+import { count, countFrom, countTo, listOf, nameOrId, nested, optional, text, withDefault } from '../../../lib/schema';
+import type { Application, Request } from '../../rules/application';
+import { OwnBudgets } from '../../rules/budgets';
+import { UrgentMessages } from '../../rules/escalations';
+import { command, feature, type Now, query, type Result, roomCommand } from '../../rules/feature';
+import { findPerson } from '../../rules/nicks';
+import {
+  mayManageGroup,
+  pagingRoomsOf,
+  refuseRoute,
+  senderName,
+  tellOnCall,
+  trustedGroupOf,
+} from '../../rules/paging-rights';
+import { mayManageBot, notInRoom, refuseResponse, roomOf } from '../../rules/preconditions';
+import { mayRead, maySeeGroups } from '../../rules/visibility';
+import { AlertCards, AlertGroups } from '../../state/alerts';
+import {
+  AlertEscalations,
+  type PagingCard,
+  PagingCards,
+  PagingClock,
+  PagingSettings,
+  TrackedAlerts,
+  toPagingTime,
+  toWallTime,
+} from '../../state/paging';
+import { isBot, type Person } from '../../state/people';
+import type { Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { messageKey } from '../../state/table';
+import { groupNamed, groupNumbered, type UserGroup } from '../../state/user-groups';
+import { Severity } from '../../values/alerts';
+import { VERSION_0_6 } from '../../values/cluster';
+import { OBSTACLES, PagingObstacle } from '../../values/coverage';
+import { Name, type PersonRef } from '../../values/ids';
+import { MAX_SNOOZE_MINUTES, MIN_EXPIRY_MINUTES, MINUTE_MS } from '../../values/limits';
+import { type Refusal, refuse } from '../../values/refusals';
+import { isMailMethod } from '../notifications/push';
+import { type AdminResult, adminCommand } from '../rooms/moderation';
+import { gapOf, levelsOf, workingContactMethods } from './coverage';
+import { duePage, openEscalations, review } from './escalation';
+import { acknowledgeCard, dueAlerts, handleDueAlerts, refuseResponder, reviewAlerts, snoozeCard } from './responses';
+
+const SINCE = { since: VERSION_0_6 };
+const SnoozeMinutes = countTo(MAX_SNOOZE_MINUTES);
+
+type Asker = Pick<Request, 'state' | 'actor'>;
+
+// ---- Acknowledging and snoozing -----------------------------------------------------------------------------------
+
+/** Finds the card that a command names, if the sender may respond to it. */
+function cardToAnswer(request: Request, room: Room, index: number): PagingCard | Refusal {
+  const { state, actor } = request;
+  const [card] = mayRead(state, actor, room.key) ? state.table(PagingCards).ofMessage({ room: room.key, index }) : [];
+  return card ? (refuseResponder(request, card) ?? card) : refuse('alert-pages-nobody', index);
+}
+
+const acknowledge = roomCommand(
+  'acknowledge-alerts',
+  { index: countFrom(1), revision: count },
+  (request, { index, revision }, room): Result => {
+    const card = cardToAnswer(request, room, index);
+    if ('code' in card) return card;
+    acknowledgeCard(request.application, request.person, card, revision);
+  },
+).publish("acknowledge the alerts that a card has shown; revision is the higher one of the card's alert and urgency");
+
+/** Returns the paging time at which a snooze of this length ends; undefined for 0, which ends a snooze. */
+function snoozeEnd({ state, time }: Application, minutes: number): number | undefined {
+  return minutes > 0 ? toPagingTime(state, time) + minutes * MINUTE_MS : undefined;
+}
+
+function snoozeNotice({ nick }: Person, what: string, minutes: number): string {
+  if (minutes === 0) return `${nick} has ended the snooze of ${what}.`;
+  return `${nick} has snoozed ${what} for ${formatDuration(minutes * MINUTE_MS)}. Nobody is paged for that meanwhile.`;
+}
+
+const snooze = roomCommand(
+  'snooze',
+  { index: countFrom(1), minutes: SnoozeMinutes, revision: optional(count) },
+  (request, { index, minutes, revision }, room): Result => {
+    const { application, state, person } = request;
+    const card = cardToAnswer(request, room, index);
+    if ('code' in card) return card;
+    if (!snoozeCard(application, person, card, revision ?? state.position, snoozeEnd(application, minutes)))
+      return minutes > 0 ? refuse('alert-pages-nobody', index) : undefined;
+    const what = `an alert of ${senderName(state, card.author)} (message ${index} in its room)`;
+    tellOnCall(application, card.author, person, snoozeNotice(person, what, minutes));
+  },
+).publish('page nobody for the alerts on a card for some minutes, up to a week; 0 ends the snooze');
+
+/** Finds a webhook of which the sender may know: their own, themselves, or one whose rooms they may all read. */
+export function visibleWebhook({ state, actor }: Asker, nick: PersonRef): Person | Refusal {
+  const found = findPerson(state, nick);
+  if (!found || !isBot(found) || found.state === 'removed' || !maySeeGroups(state, actor))
+    return refuse('no-such-bot', nick);
+  const readsRooms = found.rooms.size > 0 && [...found.rooms.keys()].every((room) => mayRead(state, actor, room));
+  return readsRooms || found.key === actor.person || mayManageBot(state, actor, found)
+    ? found
+    : refuse('no-such-bot', nick);
+}
+
+/**
+ * Refuses somebody who may not snooze or test a webhook. The webhook itself may, and so may its group's managers, those on
+ * call, and the members who may post in its rooms.
+ */
+export function refuseOperator({ state, actor, person }: Request, webhook: Person): Result {
+  const group = groupNumbered(state, state.table(AlertGroups).get(String(webhook.number))?.group ?? 0);
+  if (!group) return refuse('webhook-pages-nobody', webhook.nick);
+  if (webhook.key === person.key || mayManageGroup(state, actor, group) || group.members.includes(person.number))
+    return;
+  if (isBot(person)) return refuse('only-group-managers', group.name);
+  const rooms = pagingRoomsOf(state, webhook.number);
+  const refuseIn = (room: Room) =>
+    person.rooms.has(room.key) ? refuseResponse(state, room, actor) : notInRoom(room.name);
+  return rooms.map(refuseIn).find(Boolean);
+}
+
+/** Starts, moves or ends a webhook's maintenance window. What still fires at its end pages as if it were new. */
+function setWindow(application: Application, author: number, window: { person: number; until: number } | undefined) {
+  const { state } = application;
+  const cards = state.table(PagingCards);
+  state.table(PagingSettings).merge({ author, snooze: window });
+  const own = cards.find('author', author).sort((a, b) => (PagingCards.key(a) < PagingCards.key(b) ? -1 : 1));
+  for (const card of own) cards.put({ ...card, paged: undefined, isFollowUp: false });
+  review(application, own);
+}
+
+const snoozeWebhook = command(
+  'snooze-webhook',
+  { nick: nameOrId, minutes: SnoozeMinutes },
+  (request, { nick, minutes }): Result => {
+    const { application, state, person, author } = request;
+    const webhook = visibleWebhook(request, nick);
+    if ('code' in webhook) return webhook;
+    const isSnoozed = state.table(PagingSettings).of(String(webhook.number)).snooze !== undefined;
+    const refusal = refuseOperator(request, webhook);
+    if (refusal || (minutes === 0 && !isSnoozed)) return refusal;
+    const until = snoozeEnd(application, minutes);
+    const length = formatDuration(minutes * MINUTE_MS);
+    application.audit(author, until ? `snoozed ${webhook.nick} for ${length}` : `ended the snooze of ${webhook.nick}`);
+    setWindow(application, webhook.number, until ? { person: person.number, until } : undefined);
+    tellOnCall(application, webhook.number, person, snoozeNotice(person, `all alerts of ${webhook.nick}`, minutes));
+  },
+).publish('open a maintenance window: the alerts of a bot or webhook page nobody for some minutes; 0 ends it');
+
+// ---- Settings -----------------------------------------------------------------------------------------------------
+
+/** Refuses somebody who may not change how a trusted webhook pages. Its owner alone may not. */
+export function refuseChange({ state, actor }: Asker, webhook: Person): Result {
+  const group = trustedGroupOf(state, webhook.number);
+  return group && !mayManageGroup(state, actor, group) ? refuse('only-managers-page', group.name) : undefined;
+}
+
+/** Sets or removes the group that a sender's alerts page, and applies that to the alerts that already fire. */
+function setRule(request: Request, author: number, group: UserGroup | undefined, severity: Severity): string {
+  const { application, state, person } = request;
+  const before = state.table(AlertGroups).get(String(author));
+  const whom = group ? `@${group.name} from ${severity} on` : 'nobody';
+  const sender = senderName(state, author);
+  if (before?.group !== group?.number || before?.severity !== severity)
+    tellOnCall(application, author, person, `${person.nick} has let the alerts of ${sender} page ${whom}.`);
+  if (group) state.table(AlertGroups).put({ author, group: group.number, severity });
+  else state.table(AlertGroups).delete(String(author));
+  const cards = state.table(AlertCards).find('author', author);
+  application.work.chargeRows(person.key, cards.length);
+  reviewAlerts(application, cards);
+  return `let the alerts of ${sender} page ${whom}`;
+}
+
+/** Finds the group that the sender wants some rooms' alerts to page, unless that is refused. No name gives undefined. */
+function groupToPage({ state, actor }: Asker, author: number, rooms: readonly Room[], written: string | undefined) {
+  if (written === undefined) return undefined;
+  const name = written.replace(/^@/, '');
+  const group = groupNamed(state, name);
+  if (!group) return refuse('no-such-group', name);
+  if (!mayManageGroup(state, actor, group)) return refuse('only-managers-page', group.name);
+  return refuseRoute(state, author, rooms, group) ?? group;
+}
+
+/** Applies `set-alert-group`. A webhook that is made to page gets a budget of its own, and is then trusted. */
+export function setAlertGroup(request: Request, nick: PersonRef, name: string | undefined, severity: Severity): Result {
+  const { application, state, actor, author } = request;
+  const webhook = visibleWebhook(request, nick);
+  if ('code' in webhook) return refuse('not-your-bot', nick);
+  const before = groupNumbered(state, state.table(AlertGroups).get(String(webhook.number))?.group ?? 0);
+  const mayReplace = mayManageBot(state, actor, webhook) || !before || mayManageGroup(state, actor, before);
+  const refusal = mayReplace ? refuseChange(request, webhook) : refuse('only-managers-page', before.name);
+  const group = refusal ?? groupToPage(request, webhook.number, pagingRoomsOf(state, webhook.number), name);
+  if (group && 'code' in group) return group;
+  if (!group && !before) return undefined;
+  if (group) state.table(OwnBudgets).put({ key: webhook.key });
+  application.audit(author, setRule(request, webhook.number, group, severity));
+}
+
+const setExpiry = command(
+  'set-alert-expiry',
+  { nick: nameOrId, minutes: countFrom(MIN_EXPIRY_MINUTES, MAX_SNOOZE_MINUTES) },
+  (request, { nick, minutes }): Result => {
+    const { application, state, actor, author } = request;
+    const webhook = visibleWebhook(request, nick);
+    if ('code' in webhook) return webhook;
+    const isOwnAffair = !trustedGroupOf(state, webhook.number);
+    if (isOwnAffair && !mayManageBot(state, actor, webhook)) return refuse('not-your-bot', nick);
+    const refusal = refuseChange(request, webhook);
+    if (refusal) return refusal;
+    state.table(PagingSettings).merge({ author: webhook.number, expiryMinutes: minutes });
+    const length = formatDuration(minutes * MINUTE_MS);
+    application.audit(author, `let acknowledgements of the alerts of ${webhook.nick} expire after ${length}`);
+  },
+).publish('set after how many minutes an acknowledged alert of a bot or webhook pages again if it is still reported');
+
+const setHealthGroup = adminCommand(
+  'set-health-group',
+  { group: optional(Name), room: withDefault(nameOrId, '') },
+  (request, { group: name, room: which }): AdminResult => {
+    const { state, person } = request;
+    const room = name === undefined ? undefined : roomOf(state, person, which);
+    if (name !== undefined && !room) return notInRoom(which);
+    if (room?.options.includes('archived')) return refuse('archived', room.name);
+    const group = groupToPage(request, 0, room ? [room] : [], name);
+    if (group && 'code' in group) return group;
+    state.table(PagingSettings).merge({ author: 0, room: room?.key ?? '' });
+    const done = setRule(request, 0, group, 'critical');
+    return room ? `${done}, in #${room.name}` : "let Synod's own problems page the admins";
+  },
+).publish("let Synod's own problems page a group in a room; without a group they page the admins; for admins");
+
+/** Makes the alerts of a restored backup page only after their next report, because many have ended since it was made. */
+export function forgetPages(state: ChatState): void {
+  const cards = state.table(AlertCards);
+  const messages = state.table(UrgentMessages);
+  for (const card of cards.rows()) {
+    const [row] = messages.ofMessage(card);
+    if (card.held) cards.put({ ...card, held: undefined });
+    if (row?.state === 'waiting') messages.delete(messageKey(row));
+  }
+  state.table(TrackedAlerts).deleteAll(state.table(TrackedAlerts).rows());
+  state.table(PagingCards).deleteAll(state.table(PagingCards).rows());
+}
+
+// ---- Queries ------------------------------------------------------------------------------------------------------
+
+/** `afterMinutes` is counted from the first page. `by` lists the kinds of the contact methods that work. */
+const LEVEL = nested({
+  group: text,
+  afterMinutes: count,
+  people: listOf(nested({ nick: text, by: listOf(text), why: optional(PagingObstacle) })),
+});
+
+const coverage = query('coverage', {
+  ...SINCE,
+  summary:
+    'whom each bot or webhook that you may know would page now; or the one with a name, or those that page a group',
+  args: { nick: optional(nameOrId), group: optional(Name) },
+  row: {
+    ...{ sender: text, severity: Severity, expiryMinutes: count, levels: listOf(LEVEL), gap: optional(text) },
+    ...{ snoozedBy: optional(text), snoozedUntil: optional(count) },
+  },
+  advice: 'give the name of a webhook',
+  answer: (context, { nick, group: name }) => {
+    const { state, actor } = context;
+    const wanted = nick === undefined ? undefined : (findPerson(state, nick)?.number ?? -1);
+    const isVisible = (author: number) =>
+      author === 0 ? state.actsAsAdmin(actor) : !('code' in visibleWebhook(context, author));
+    const rules = state.table(AlertGroups).rows();
+    const rows = rules
+      .filter(({ author }) => author === (wanted ?? author) && isVisible(author))
+      .map((rule) => rowOf(state, rule));
+    const paged = name === undefined ? undefined : groupNamed(state, name.replace(/^@/, ''))?.name;
+    return rows.filter(({ levels }) => name === undefined || levels.some(({ group }) => group === paged));
+  },
+  format: (rows, _, dateOf) =>
+    rows.flatMap(({ sender, severity, levels, gap, snoozedBy, snoozedUntil = 0 }) => [
+      `${sender} pages from ${severity} on${snoozedBy ? `; snoozed by ${snoozedBy} until ${dateOf(snoozedUntil, true)}` : ''}`,
+      ...levels.map(({ group, afterMinutes, people }) => {
+        const whom = people.map(({ nick, by, why }) => `${nick} ${why ? OBSTACLES[why] : `by ${by.join(' and ')}`}`);
+        return `  ${afterMinutes > 0 ? `after ${afterMinutes} min` : 'at once'}, @${group}: ${whom.join('; ') || 'nobody'}`;
+      }),
+      ...(gap ? [`  gap: ${gap}`] : []),
+    ]),
+});
+
+function rowOf(state: ChatState, { author, group, severity }: { author: number; group: number; severity: Severity }) {
+  const { expiryMinutes, snooze } = state.table(PagingSettings).of(String(author));
+  const [room] = pagingRoomsOf(state, author);
+  const isTrusted = trustedGroupOf(state, author) !== undefined;
+  const kindsOf = (person: Person) => [
+    ...new Set(workingContactMethods(state, person).map((one) => (isMailMethod(one) ? 'e-mail' : 'push'))),
+  ];
+  const levels = (room ? levelsOf(state, groupNumbered(state, group), room, isTrusted) : []).map((level) => ({
+    group: level.group.name,
+    afterMinutes: level.afterMs / MINUTE_MS,
+    people: level.recipients.map(({ person, obstacle }) => ({ nick: person.nick, by: kindsOf(person), why: obstacle })),
+  }));
+  return {
+    ...{ sender: senderName(state, author), severity, expiryMinutes, levels, gap: gapOf(state, author)?.text },
+    snoozedBy: snooze && senderName(state, snooze.person),
+    snoozedUntil: snooze && toWallTime(state, snooze.until),
+  };
+}
+
+// ---- Timed work ---------------------------------------------------------------------------------------------------
+
+function endedWindows(state: ChatState, { time }: Now): readonly number[] {
+  const snoozed = state.table(PagingSettings).find('snoozed', 1);
+  const ended = snoozed.filter(({ snooze }) => (snooze?.until ?? 0) <= toPagingTime(state, time));
+  return ended.map(({ author }) => author).sort((a, b) => a - b);
+}
+
+function isDue(state: ChatState, now: Now): boolean {
+  // If the clocks were set back, any log entry tells the paging clock, which would otherwise stand still.
+  if (now.time < state.time - MINUTE_MS && state.table(TrackedAlerts).size + state.table(PagingSettings).size > 0)
+    return true;
+  const hasDuePage = () => openEscalations(state).some((key) => duePage(state, key, now));
+  return endedWindows(state, now).length > 0 || dueAlerts(state, now).length > 0 || hasDuePage();
+}
+
+/** Sends the pages that are due. Those that do not fit into the round's work budget are left to the next sweep, which follows at once. */
+function run(application: Application): void {
+  const { state, work } = application;
+  for (const author of endedWindows(state, application)) setWindow(application, author, undefined);
+  handleDueAlerts(application);
+  const due = openEscalations(state).flatMap((key) => duePage(state, key, application)?.carrier ?? []);
+  for (const [sent, carrier] of due.entries()) {
+    if (sent > 0 && work.isSpent) application.cleanUp = 'partial';
+    else review(application, [carrier]);
+  }
+}
+
+export const paging = feature({
+  commands: [
+    { ...acknowledge, ...SINCE },
+    { ...snooze, ...SINCE },
+    { ...snoozeWebhook, ...SINCE },
+    { ...setExpiry, ...SINCE },
+    { ...setHealthGroup, ...SINCE },
+  ],
+  queries: [coverage],
+  tables: [TrackedAlerts, PagingCards, AlertEscalations, PagingSettings, PagingClock],
+  triggers: {
+    clockSetBack(state, ms) {
+      const clock = state.table(PagingClock);
+      if (state.isEnabled(VERSION_0_6)) clock.put({ setBackMs: clock.of().setBackMs + ms });
+    },
+  },
+  access: { guests: ['acknowledge-alerts', 'snooze'], accounts: ['set-alert-expiry', 'set-health-group'] },
+  timedWork: { order: 8, isDue, run },
+});

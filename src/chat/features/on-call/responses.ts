@@ -1,0 +1,180 @@
+/**
+ * What people do about an alert that pages: they acknowledge or snooze it (ADR 100). Both make them its owner. Neither
+ * covers an alert that they were not shown, so each names a *revision*: the log position of the card or the page that they saw.
+ */
+
+import { counted } from '../../../lib/format';
+import { pushTo } from '../../../lib/multimap';
+import type { Application, Request } from '../../rules/application';
+import type { Now, Result } from '../../rules/feature';
+import { tell } from '../../rules/notices';
+import { senderName } from '../../rules/paging-rights';
+import { refuseResponse } from '../../rules/preconditions';
+import { isLockedOut, mayRead } from '../../rules/visibility';
+import { AlertCards } from '../../state/alerts';
+import {
+  AlertEscalations,
+  escalationKey,
+  type PagingCard,
+  PagingCards,
+  type TrackedAlert,
+  TrackedAlerts,
+  toPagingTime,
+} from '../../state/paging';
+import { isBot, type Person } from '../../state/people';
+import type { Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { type MessageId, messageKey } from '../../state/table';
+import { asPerson } from '../../values/actor';
+import { TEST_KEY } from '../../values/alerts';
+import { roomLabel } from '../../values/names';
+import { refuse } from '../../values/refusals';
+import { settle } from '../notifications/inbox';
+import { review } from './escalation';
+import { REMINDER_MS, refreshCard, release, takeOwnership } from './ownership';
+
+/** How many cards a reminder lists. */
+const MAX_LISTED_CARDS = 8;
+
+/**
+ * Refuses somebody who may not acknowledge, snooze or resolve a card. Its sender may, and so may anybody whom it has paged
+ * or who owns it, even if they are silenced. All others must be members who may post in the room.
+ */
+export function refuseResponder({ state, person, actor }: Request, card: MessageId & { author: number }): Result {
+  const [paging] = state.table(PagingCards).ofMessage(card);
+  const { recipients = [] } = (paging && state.table(AlertEscalations).get(escalationKey(paging))) || {};
+  if ([card.author, paging?.owner?.person, ...recipients].includes(person.number)) return undefined;
+  if (isBot(person) || person.role === 'anonymous') return refuse('only-people-acknowledge');
+  if (person.role === 'guest') return refuse('guest-not-paged');
+  return refuseResponse(state, state.roomsByKey.get(card.room) as Room, actor);
+}
+
+/** Refreshes the cards of these alerts, and pages for them or announces their state. */
+export function reviewAlerts(
+  application: Application,
+  alerts: readonly MessageId[],
+  owner?: PagingCard['owner'],
+): void {
+  const messages = new Map(alerts.map((one) => [messageKey(one), one]));
+  const cards = [...messages.values()].flatMap((one) => application.state.table(AlertCards).ofMessage(one));
+  const sorted = cards.sort((a, b) => a.position - b.position);
+  const refreshed = sorted.map((card) => refreshCard(application, card, { owner }));
+  review(application, refreshed);
+}
+
+/** Returns a card's alerts that were raised up to a revision, including those that have just ended and may return. */
+function alertsShown(state: ChatState, card: MessageId, revision: number): readonly TrackedAlert[] {
+  const alerts = state.table(TrackedAlerts).ofMessage(card);
+  return alerts.filter(({ raised }) => raised.revision <= revision);
+}
+
+/** Adds the copies of Synod's own alerts that the other admins have, because one person's response covers them all. */
+function withCopies(state: ChatState, alerts: readonly TrackedAlert[]): readonly TrackedAlert[] {
+  if (alerts[0]?.author !== 0) return alerts;
+  const own = state.table(TrackedAlerts).find('author', 0);
+  return own.filter(({ key }) => alerts.some((one) => one.key === key));
+}
+
+/** Makes a person the owner of these alerts, and ends their pages. `snoozedUntil` is a paging time. */
+export function own(application: Application, person: Person, shown: readonly TrackedAlert[], snoozedUntil?: number) {
+  const { state, time, work } = application;
+  const alerts = withCopies(state, shown);
+  const owner = { person: person.number, at: toPagingTime(state, time), snoozedUntil };
+  work.chargeRows(person.key, alerts.length);
+  takeOwnership(state, alerts, owner);
+  reviewAlerts(application, alerts, { ...owner, severity: 'info' });
+  // The sweep resolves a test alert that has an owner. Asking for it now spares the tester the wait.
+  if (alerts.some(({ key }) => key === TEST_KEY)) application.cleanUp = 'partial';
+}
+
+/**
+ * Acknowledges what a person saw of a card. If the card has carried a page, that includes the alerts which the page has
+ * named or counted.
+ * @param revision by default that of the card's last page. A client that names none may be showing an old notification, so
+ * it must not cover alerts which have joined an acknowledged card since
+ */
+export function acknowledgeCard(application: Application, person: Person, card: PagingCard, revision?: number): void {
+  const { state, work } = application;
+  const seen = revision ?? card.paged?.revision ?? (card.owner ? 0 : state.position);
+  const sameSender = state.table(PagingCards).find('author', card.author);
+  const carried = sameSender.filter(({ room, paged }) => room === card.room && paged?.carrier === card.index);
+  const alerts = [
+    ...alertsShown(state, card, seen),
+    ...carried.flatMap((one) =>
+      one === card ? [] : alertsShown(state, one, Math.min(seen, one.paged?.revision ?? 0)),
+    ),
+  ];
+  work.chargeScan(person.key, sameSender.length + alerts.length);
+  settle(application, person, card);
+  const unowned = alerts.filter(({ owner }) => !owner);
+  own(application, person, unowned);
+}
+
+/** Snoozes the alerts that a person saw on a card, or with `until` undefined ends their snooze. @returns whether any has changed */
+export function snoozeCard(
+  application: Application,
+  person: Person,
+  card: MessageId,
+  revision: number,
+  until?: number,
+) {
+  const { state } = application;
+  const shown = alertsShown(state, card, revision);
+  if (until !== undefined) {
+    own(application, person, shown, until);
+    return shown.length > 0;
+  }
+  const snoozed = withCopies(state, shown).filter(({ owner }) => owner?.snoozedUntil !== undefined);
+  application.work.chargeRows(person.key, shown.length);
+  release(state, snoozed);
+  reviewAlerts(application, snoozed);
+  return snoozed.length > 0;
+}
+
+// ---- Timed work ---------------------------------------------------------------------------------------------------
+
+/** Returns the alerts that have reached their `dueAt`, and those whose owner has lost access. */
+export function dueAlerts(state: ChatState, { time }: Now): readonly TrackedAlert[] {
+  const tracked = state.table(TrackedAlerts);
+  const now = toPagingTime(state, time);
+  const times = [...tracked.values('dueAt')].filter((at) => Number(at) <= now);
+  const owners = [...tracked.values('owner')].filter((one) => hasLeft(state, Number(one)));
+  const due = [
+    ...times.flatMap((at) => tracked.find('dueAt', at)),
+    ...owners.flatMap((one) => tracked.find('owner', one)),
+  ];
+  return [...new Set(due)].sort((a, b) => (TrackedAlerts.key(a) < TrackedAlerts.key(b) ? -1 : 1));
+}
+
+const hasLeft = (state: ChatState, person: number) => !state.personNumbered(person) || isLockedOut(state, person);
+
+/** Ends the snoozes that are over, forgets the alerts that have not returned, and reminds owners of what still fires. */
+export function handleDueAlerts(application: Application): void {
+  const { state, time } = application;
+  const due = dueAlerts(state, application);
+  const staysOwned = ({ isFiring, owner }: TrackedAlert) =>
+    isFiring && owner !== undefined && owner.snoozedUntil === undefined && !hasLeft(state, owner.person);
+  const released = due.filter((one) => !staysOwned(one));
+  release(state, released);
+  const firing = released.filter(({ isFiring }) => isFiring);
+  reviewAlerts(application, firing);
+
+  const reminders = new Map<string, TrackedAlert[]>();
+  for (const alert of due.filter(staysOwned)) {
+    state.table(TrackedAlerts).put({ ...alert, dueAt: toPagingTime(state, time) + REMINDER_MS });
+    pushTo(reminders, `${alert.owner?.person} ${alert.author} ${alert.room}`, alert);
+  }
+  for (const alerts of reminders.values()) remind(application, alerts);
+}
+
+/** Reminds a person of these alerts, which they own. The notice has no titles, because it would outlive their cards. */
+function remind(application: Application, alerts: readonly TrackedAlert[]): void {
+  const { state } = application;
+  const { author, room, owner } = alerts[0] as TrackedAlert;
+  const person = state.personNumbered(owner?.person ?? 0) as Person;
+  if (isBot(person) || !mayRead(state, asPerson(person.key), room)) return;
+  const cards = [...new Set(alerts.map(({ index }) => index))].sort((a, b) => a - b).slice(0, MAX_LISTED_CARDS);
+  const where = `${roomLabel(state.nameFor(person.key, room))}, message ${cards.join(', ')}`;
+  const text = `You still own ${counted(alerts.length, 'firing alert')} of ${senderName(state, author)} (${where}). Resolve what is over.`;
+  tell(application, person.key, text);
+}

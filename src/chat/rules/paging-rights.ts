@@ -1,0 +1,182 @@
+/**
+ * Who may make a webhook page, and which commands are refused because they would end its pages by accident (ADR 100).
+ * "Webhook" includes bots, and the author 0 stands for Synod itself.
+ *
+ * What protects somebody is never refused: kicking, silencing or removing a person, and removing a contact method. The gap
+ * that such a command opens is reported instead (features/on-call/coverage.ts).
+ */
+
+import { AlertGroups } from '../state/alerts';
+import { PagingSettings } from '../state/paging';
+import type { Person } from '../state/people';
+import type { Room } from '../state/rooms';
+import type { ChatState } from '../state/state';
+import { groupNumbered, type UserGroup } from '../state/user-groups';
+import { type Actor, asPerson } from '../values/actor';
+import { isAtLeast, type Severity } from '../values/alerts';
+import { VERSION_0_6 } from '../values/cluster';
+import { NOTICE_SENDER_NICK } from '../values/names';
+import { type Refusal, refuse } from '../values/refusals';
+import type { Application } from './application';
+import { ownedBy } from './bot-owners';
+import { OwnBudgets } from './budgets';
+import { tell } from './notices';
+import { mayStartMessages } from './preconditions';
+import { isLockedOut, maySeeGroups } from './visibility';
+
+/** Whether somebody may change a group's members, and make a webhook page it. */
+export function mayManageGroup(state: ChatState, actor: Actor, group: UserGroup): boolean {
+  const { number = 0 } = state.people.get(actor.person) ?? {};
+  return state.actsAsAdmin(actor) || (group.managers.includes(number) && maySeeGroups(state, actor));
+}
+
+/**
+ * Returns the group that a trusted webhook pages, or undefined if the webhook is not trusted. A webhook is trusted if an
+ * admin or a manager has made it page a group, which gives it a budget of its own.
+ */
+export function trustedGroupOf(state: ChatState, author: number): UserGroup | undefined {
+  const rule = state.isEnabled(VERSION_0_6) ? state.table(AlertGroups).get(String(author)) : undefined;
+  const isTrusted = author === 0 || state.table(OwnBudgets).has(state.personNumbered(author)?.key ?? '');
+  return rule && isTrusted ? groupNumbered(state, rule.group) : undefined;
+}
+
+/** Gives a budget of its own to a webhook whose owner may make it page its group. @returns whether it is trusted now */
+export function trustIfOwnerMay(state: ChatState, author: number): boolean {
+  const { key, inviter } = state.personNumbered(author) as Person;
+  const group = groupNumbered(state, state.table(AlertGroups).of(String(author)).group) as UserGroup;
+  if (mayManageGroup(state, asPerson(inviter), group)) state.table(OwnBudgets).put({ key });
+  return state.table(OwnBudgets).has(key);
+}
+
+/** Returns the group that an alert of this author and severity pages, if any. */
+export function groupToPage(state: ChatState, author: number, severity: Severity): UserGroup | undefined {
+  const rule = state.table(AlertGroups).get(String(author));
+  return rule && isAtLeast(severity, rule.severity) ? groupNumbered(state, rule.group) : undefined;
+}
+
+export function senderName(state: ChatState, author: number): string {
+  return state.personNumbered(author)?.nick ?? NOTICE_SENDER_NICK;
+}
+
+/** The rooms in which a webhook's alerts can page its group. */
+export function pagingRoomsOf(state: ChatState, author: number): readonly Room[] {
+  const keys = state.personNumbered(author)?.rooms.keys() ?? [state.table(PagingSettings).of('0').room];
+  return [...keys].flatMap((key) => state.roomsByKey.get(key) ?? []).filter(({ isDeleted }) => !isDeleted);
+}
+
+/** A group, followed by its fallback, that one's fallback, and so on. Each group appears once. */
+export function withFallbacks(state: ChatState, first: UserGroup | undefined): readonly UserGroup[] {
+  const groups = new Set<UserGroup>();
+  for (let group = first; group && !groups.has(group); group = groupNumbered(state, group.fallback?.group ?? 0))
+    groups.add(group);
+  return [...groups];
+}
+
+/** Whether a person cannot be paged for a room: they are not in it, and it is private or they are a guest. */
+export function isOutsider({ rooms, role }: Person, { key, options }: Room): boolean {
+  return !rooms.has(key) && (role === 'guest' || options.includes('invite-only'));
+}
+
+/** A trusted webhook, one of its rooms, and the groups that it pages there. */
+interface Route {
+  readonly author: number;
+  readonly room: Room;
+  readonly groups: readonly UserGroup[];
+}
+
+function trustedRoutes(state: ChatState): readonly Route[] {
+  const authors = state
+    .table(AlertGroups)
+    .rows()
+    .map(({ author }) => author);
+  return authors.flatMap((author) => {
+    const groups = withFallbacks(state, trustedGroupOf(state, author));
+    return groups.length > 0 ? pagingRoomsOf(state, author).map((room) => ({ author, room, groups })) : [];
+  });
+}
+
+const routesInto = (state: ChatState, key: string) => trustedRoutes(state).filter(({ room }) => room.key === key);
+const membersOf = (groups: readonly UserGroup[]) => groups.flatMap(({ members }) => members);
+
+/** Refuses to put these people on call for a webhook's room if one of them could not be paged for it. */
+function refuseOutsiders(state: ChatState, author: number, room: Room, people: readonly number[]): Refusal | undefined {
+  const outsider = people.flatMap((one) => state.personNumbered(one) ?? []).find((one) => isOutsider(one, room));
+  return outsider && refuse('outsider-on-call', outsider.nick, senderName(state, author));
+}
+
+/** Refuses to let a webhook page a group in these rooms if that would put an outsider on call. */
+export function refuseRoute(state: ChatState, author: number, rooms: readonly Room[], group: UserGroup) {
+  const people = membersOf(withFallbacks(state, group));
+  return rooms.map((room) => refuseOutsiders(state, author, room, people)).find(Boolean);
+}
+
+/** Refuses a change that adds these people to those who are paged with or after a group, if it puts an outsider on call. */
+export function refuseOnCall(state: ChatState, group: number, added: readonly number[]): Refusal | undefined {
+  const routes = trustedRoutes(state).filter(({ groups }) => groups.some(({ number }) => number === group));
+  return routes.map(({ author, room }) => refuseOutsiders(state, author, room, added)).find(Boolean);
+}
+
+/** Refuses to archive or delete a room in which a webhook pages. */
+export function refuseClosingRoom(state: ChatState, room: Room): Refusal | undefined {
+  const [route] = routesInto(state, room.key);
+  return route && refuse('room-gets-pages', room.name, senderName(state, route.author));
+}
+
+/** Refuses to turn on a room's option if a webhook could then no longer report there, or page those on call. */
+export function refuseRoomOption(state: ChatState, room: Room, option: Room['options'][number]): Refusal | undefined {
+  if (option === 'archived') return refuseClosingRoom(state, room);
+  const changed = { ...room, options: [option] };
+  const refuseFor = ({ author, groups }: Route) => {
+    const sender = state.personNumbered(author);
+    if (sender && !mayStartMessages(state, changed, asPerson(sender.key)))
+      return refuse('room-gets-pages', room.name, sender.nick);
+    return option === 'invite-only' ? refuseOutsiders(state, author, changed, membersOf(groups)) : undefined;
+  };
+  return routesInto(state, room.key).map(refuseFor).find(Boolean);
+}
+
+/** Refuses to take a webhook out of its room or out of the chat while it pages. */
+export function refuseWhilePaging(state: ChatState, { number, nick }: Person): Refusal | undefined {
+  const group = trustedGroupOf(state, number);
+  return group && refuse('webhook-pages', nick, group.name);
+}
+
+/** Refuses to let a person leave a room if they are on call for it, and could not be paged from outside. */
+export function refuseLeaving(state: ChatState, person: Person, room: Room): Refusal | undefined {
+  if (!isOutsider({ ...person, rooms: new Map() }, room)) return refuseWhilePaging(state, person);
+  return refuseWhilePaging(state, person) ?? refuseWhileOnCall(state, person, routesInto(state, room.key));
+}
+
+/** Refuses an action of a person whom one of these routes pages. */
+export function refuseWhileOnCall(state: ChatState, { number }: Person, routes = trustedRoutes(state)) {
+  const group = routes.flatMap(({ groups }) => groups).find(({ members }) => members.includes(number));
+  return group && refuse('you-are-on-call', group.name);
+}
+
+/** Tells the members of a trusted webhook's group of a change that somebody else has made to its pages. */
+export function tellOnCall(application: Application, author: number, by: Person, text: string): void {
+  const { state } = application;
+  for (const person of trustedGroupOf(state, author)?.members.flatMap((one) => state.personNumbered(one) ?? []) ?? [])
+    if (person.key !== by.key && person.state === 'active') tell(application, person.key, text);
+}
+
+/**
+ * Passes a person's trusted webhooks to an admin, because the person is leaving their room or the chat. A bot stays with
+ * its owner, because its token could read the room.
+ * @param room the key of the room that the person leaves; undefined if they leave the chat
+ */
+export function handOverWebhooks(application: Application, owner: Person, room?: string): void {
+  const { state } = application;
+  const admins = [...state.admins].sort().map((key) => state.people.get(key) as Person);
+  const heir = admins.find(({ key, number }) => key !== owner.key && !isLockedOut(state, number));
+  if (!heir) return;
+  for (const { key, nick, number, role, rooms } of ownedBy(state, owner.key)) {
+    if (role !== 'webhook' || !trustedGroupOf(state, number) || (room !== undefined && !rooms.has(room))) continue;
+    state.updatePerson(state.editPerson(key), { inviter: heir.key });
+    tell(
+      application,
+      heir.key,
+      `You now own the webhook ${nick}, so that its pages go on. ${owner.nick} has left, but still knows its URL: enter /webhook renew ${nick}, and give its monitor the new one.`,
+    );
+  }
+}
