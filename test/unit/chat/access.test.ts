@@ -26,6 +26,7 @@ import type { ChatMachine } from '../../../src/chat/machine';
 import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { AlertCards } from '../../../src/chat/state/alerts';
 import { Credentials } from '../../../src/chat/state/credentials';
+import { PagingCards, TrackedAlerts } from '../../../src/chat/state/paging';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { type AccessRules, OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { idOfSecret } from '../../../src/chat/values/attachments';
@@ -53,7 +54,14 @@ const COMMANDS = `
   edit-cards         ...     ...    ...      ...      ...   .P.  ...   ...    ...      ...    ...     ...
   alert              R..     RP.    RP.      R..      ...   .P.  RP.   ...    ...      ...    ...     ...
   resolve-alert      R..     RPC    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
-  set-alert-group    yes     yes     .        .        .     .    .     .      .        .      .       .
+  acknowledge-alerts R..     RPC    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
+  snooze             R..     RPC    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
+  snooze-webhook     yes     yes    yes       .        .    yes   .     .      .        .      .       .
+  test-alert         yes     yes    yes       .        .    yes  yes    .      .        .      .       .
+  set-alert-group    yes     yes     .        .        .    yes   .     .      .        .      .       .
+  set-alert-group:unmanaged yes .    .        .        .     .    .     .      .        .      .       .
+  set-alert-expiry   yes     yes     .        .        .    yes   .     .      .        .      .       .
+  set-health-group   R..     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-heartbeat      yes     yes     .        .        .     .    .     .      .        .      .       .
   heartbeat           .       .      .        .        .     .   yes    .      .        .      .       .
   allow-urgent       yes     yes    yes      yes      yes    .    .     .      .        .      .       .
@@ -225,6 +233,7 @@ const QUERIES = `
   alerts             R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-cards        R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-settings     yes     yes     .        .        .     .    .     .      .        .      .       .
+  coverage           yes     yes    yes       .        .    yes   .     .      .        .      .       .
   called             yes     yes    yes      yes      yes   yes  yes    yes     .        .      .       .
   urgent-setting     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   chat-retention     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
@@ -288,6 +297,13 @@ const QUERIES = `
 const NOT_FOR_GUESTS = [
   'messages:urgent',
   'alert',
+  'acknowledge',
+  'acknowledge-alerts',
+  'resolve-alert',
+  'snooze',
+  'snooze-webhook',
+  'test-alert',
+  'coverage',
   'groups',
   'paused',
   'called',
@@ -371,6 +387,17 @@ const ALERT_CARD = {
   ...{ author: 0, cardKey: 'key', index: 1, position: 1, content: { title: 'title' } },
   ...{ since: 0, postedAt: 0, shownAt: 0, isExpired: false, isBehind: false, isFull: false },
 };
+/** The rows of an alert on that card, which has not paged anybody. */
+const PAGING_CARD = {
+  ...{ author: 0, cardKey: 'key', index: 1, unowned: 1, severity: 'critical' },
+  ...{ waitingSince: 0, isFollowUp: false, shown: '' },
+} as const;
+const TRACKED_ALERT = {
+  ...{ author: 0, key: 'key', index: 1, severity: 'critical' },
+  ...{ isFiring: true, raised: { revision: 1, at: 0 } },
+} as const;
+/** Lets the webhook page a group whose members are in its room. */
+const ROUTE = { type: 'set-alert-group', nick: 'webhook', group: 'night', severity: 'error' } as const;
 const HEARTBEAT = {
   ...{ seconds: 60, lastAt: 0, dueAt: 0, lookedAt: { time: 0, monotonicTime: 0 } },
   ...{ isRestarted: false, isOverdue: false },
@@ -443,6 +470,8 @@ function setScene(stage: Stage): void {
     'admin',
     { type: 'set-group', group: 'oncall', nicks: ['admin', 'guest', 'owner', 'outsider', ...insiders] },
     { type: 'set-group-managers', group: 'oncall', nicks: ['owner', 'bot'] },
+    ...['night', 'unmanaged'].map((group): Command => ({ type: 'set-group', group, nicks: ['dora'] })),
+    { type: 'set-group-managers', group: 'night', nicks: ['owner', 'bot'] },
   );
   for (const room of ['public', 'private']) does('dora', { type: 'say', room, text: '@oncall', kind: 'urgent' });
   for (const room of ['public', 'private']) does('dora', { ...alert({ key: `failure in ${room}` }), room });
@@ -582,7 +611,12 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'edit-cards', room, index: 1, cards: [{ text }] },
     { ...alert({ key: text }), room },
     { type: 'resolve-alert', room, index: 1 },
-    { type: 'set-alert-group', nick: 'webhook', group: 'oncall', severity: 'error' },
+    { type: 'acknowledge-alerts', room, index: 1, revision: 1 },
+    { type: 'snooze', room, index: 1, minutes: 60 },
+    ...(['snooze-webhook', 'set-alert-expiry'] as const).map((type) => ({ type, nick: 'webhook', minutes: 60 })),
+    { type: 'test-alert', nick: 'webhook' },
+    ROUTE,
+    { type: 'set-health-group', group: 'night', room },
     { type: 'set-heartbeat', nick: 'webhook', seconds: 60 },
     { type: 'heartbeat' },
     ...(['set-group', 'set-group-managers'] as const).map((type) => ({ type, group: 'oncall', nicks: [nick] })),
@@ -619,6 +653,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     messages: message,
     'messages:urgent': { ...message, kind: 'urgent' },
     'export-person:own': { type: 'export-person', who: own },
+    'set-alert-group:unmanaged': { ...ROUTE, group: 'unmanaged' },
     'set-group:new': { type: 'set-group', group: 'new', nicks: [] },
     'set-picture:icon': { type: 'set-picture', use: 'chat-icon', file: idOfSecret(secretOf('whole')) },
     'set-room-option:archive': { type: 'set-room-option', room, option: 'archived', on },
@@ -658,6 +693,9 @@ function addMail(state: ChatMachine, round: number, by: string): void {
 describe('for commands,', () => {
   const open = worldOf('open', ['reader']);
   const closed = worldOf('closed', KINDS);
+  // Only the rows that need it get a webhook that pages, because its room could then not be left, archived or deleted.
+  const paging = worldOf('closed', KINDS);
+  paging.does(id(numberOf('admin')), ROUTE);
 
   test('the access table has a row for every command', () => {
     expect(namesIn(COMMANDS)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
@@ -667,7 +705,7 @@ describe('for commands,', () => {
     'the command %s is accepted from exactly the roles that the access table allows',
     (name, cells) => {
       expectRow(cells, (who, place) => {
-        const world = who === 'reader' ? open : closed;
+        const world = who === 'reader' ? open : /snooze-webhook|test-alert|expiry/.test(name) ? paging : closed;
         const state = restored(world.state);
         const own = [...state.sessions.values()].find(({ device }) => device === keyFor(id(numberOf(who))));
         const [consumer] = state.people.get(own?.person ?? '')?.consumers ?? [];
@@ -683,6 +721,11 @@ describe('for commands,', () => {
         state.table(Files).put(file);
         if (name === 'acknowledge') state.table(UrgentMessages).put({ ...URGENT, room });
         if (name === 'resolve-alert') state.table(AlertCards).put({ ...ALERT_CARD, room });
+        if (name === 'acknowledge-alerts' || name === 'snooze') {
+          state.table(AlertCards).put({ ...ALERT_CARD, room });
+          state.table(PagingCards).put({ ...PAGING_CARD, room });
+          state.table(TrackedAlerts).put({ ...TRACKED_ALERT, room });
+        }
         const webhook = state.personNamed('webhook')?.key ?? '';
         if (name === 'heartbeat') state.table(Heartbeats).put({ ...HEARTBEAT, key: webhook });
         state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
@@ -706,7 +749,7 @@ describe("an admin's credential that is limited to the scope `chat`", () => {
   const world = worldOf('closed', KINDS);
   const session = id(numberOf('admin'));
   const device = keyFor(session);
-  world.does(session, { type: 'invite-person', nick: 'hidden', code: code('hidden') });
+  world.does(session, { type: 'invite-person', nick: 'hidden', code: code('hidden') }, ROUTE);
   world.does(id(numberOf('owner')), { type: 'set-room-option', room: 'public', option: 'announcements', on: true });
   const NAMES = [...Object.values(PLACES), '', '*', '!audit', 'dora', 'owner', 'hidden', 'removed'];
 
@@ -752,7 +795,7 @@ describe("an admin's credential that is limited to the scope `chat`", () => {
 
 describe('when a request identifies a person by number instead of by nick,', () => {
   const world = worldOf('closed', KINDS);
-  world.does(id(numberOf('admin')), { type: 'invite-person', nick: 'hidden', code: code('hidden') });
+  world.does(id(numberOf('admin')), { type: 'invite-person', nick: 'hidden', code: code('hidden') }, ROUTE);
   const numberFor = (nick: string) => world.state.personNamed(nick)?.number ?? 0;
   const fieldIn = (fields: Fields = {}) =>
     ['who', 'nick', 'owner'].find((name) => JSON.stringify(fields[name] ?? {}).includes('orId'));
@@ -849,6 +892,7 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
   setScene(stage);
   for (const who of kinds) knock(stage, who);
   speak(stage, 'later');
+  stage.does('admin', ROUTE);
   const upload = (who: Who, name: string) => {
     stage.does(who, { type: 'upload', secret: secretOf(name), room: '', bytes: name.length, previewBytes: 0 });
     return idOfSecret(secretOf(name));
@@ -911,6 +955,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'alerts':
     case 'alert-cards':
       return lists({ room }, `failure in ${room}`);
+    case 'coverage':
+      return lists({}, 'webhook') || lists({ nick: 'webhook' }, 'webhook') || lists({ group: 'night' }, 'webhook');
     case 'alert-settings':
       return query({ nick: 'webhook' }).length > 0;
     case 'paused':

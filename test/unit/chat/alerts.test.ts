@@ -31,6 +31,7 @@ import { ALICE, BOB, restored, say, verdicts, type World } from './world';
 
 const CRITICAL = { severity: 'critical' } as const;
 const RESOLVED = { state: 'resolved' } as const;
+const STOP_PAGING: Command = { type: 'set-alert-group', nick: 'monitor', severity: 'critical' };
 const acknowledge = (index: number): Command => ({ type: 'acknowledge', room: 'lobby', index });
 const resolve = (index: number): Command => ({ type: 'resolve-alert', room: 'lobby', index });
 const inboxOf = ({ state }: World, session: string) =>
@@ -230,7 +231,7 @@ describe('an alert that is severe enough to page a group', () => {
     expect([...urgencies(end(world)), ...urgencies(pass(world, 2 * HOUR_MS))]).toEqual([`1 ${state}`]);
   });
 
-  test('pages when its severity rises, when it fires again, and when a new outage begins before the last was resolved', () => {
+  test('pages when its severity rises, but keeps its acknowledgement if it begins anew or returns at once', () => {
     const world = monitored();
     const escalations = (event: Partial<AlertEvent>) => {
       const found = urgencies(report(world, { key: 'a', ...CRITICAL, ...event }));
@@ -244,36 +245,34 @@ describe('an alert that is severe enough to page a group', () => {
       RESOLVED,
       { startsAt: 3 },
     ] as const;
-    expect(events.map(escalations)).toEqual(['', '1 waiting', '1 waiting', '', '1 waiting']);
+    expect(events.map(escalations)).toEqual(['', '1 waiting', '', '', '']);
   });
 
   test('prevents the removal of that group until the webhook is configured to stop paging the group', () => {
     const world = monitored();
     const remove = () => verdicts(world.does(ALICE, { type: 'remove-group', group: 'oncall' }));
     expect(remove()).toEqual(['not-allowed']);
-    world.does(ALICE, { type: 'set-alert-group', nick: 'monitor', severity: 'critical' });
+    world.does(ALICE, STOP_PAGING);
     expect(remove()).toEqual(['ok']);
   });
 
-  test('pages when it is added to an already acknowledged alert card only if an hour has passed since the card last paged', () => {
+  test('pages after five minutes if it is added to an acknowledged card', () => {
     const world = monitored();
     const join = (key: string) => urgencies(report(world, { key, ...CRITICAL }, { cardKey: 'group' }));
     join('a');
     world.does(BOB, acknowledge(1));
-    expect(join('b')).toEqual([]);
-    pass(world, HOUR_MS);
-    expect(join('c')).toEqual(['1 waiting']);
+    expect([...join('b'), ...urgencies(pass(world, 4 * MINUTE_MS))]).toEqual(['1 held']);
+    expect(urgencies(pass(world, MINUTE_MS))).toEqual(['1 waiting']);
   });
 
-  test('is held back while three other alerts are paging, and starts paging when one of those three is resolved unacknowledged', () => {
+  test('is held back if three other cards have just paged, and pages after two minutes although those are acknowledged', () => {
     const world = monitored();
-    const states = numbered(5).flatMap((one) => urgencies(report(world, { ...one, ...CRITICAL })));
-    expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 held', '5 held']);
+    const states = ['web', 'mail', 'disk', 'database'].flatMap((key) => urgencies(report(world, { key, ...CRITICAL })));
+    expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 held']);
     expect(inboxOf(world, BOB)).toHaveLength(3);
-    expect(urgencies(report(world, { key: 'k0', ...RESOLVED }))).toEqual(['1 resolved']);
-    expect(urgencies(pass(world, 10_000))).toEqual(['4 waiting']);
-    expect(urgencies(world.does(BOB, acknowledge(2)))).toEqual(['2 acknowledged']);
+    world.does(BOB, ...[1, 2, 3].map(acknowledge));
     expect(urgencies(pass(world, MINUTE_MS))).toEqual([]);
+    expect(urgencies(pass(world, MINUTE_MS))).toEqual(['4 waiting']);
   });
 
   test("and is held back in an alert storm does not start paging while the storm's alerts are resolved one by one", () => {
@@ -288,9 +287,10 @@ describe('an alert that is severe enough to page a group', () => {
 
   test("but exceeds its sender's hourly allowance of urgent messages pages as soon as the allowance is available again", () => {
     const world = monitored();
-    for (const one of numbered(URGENT_PER_HOUR.member))
+    for (const one of numbered(URGENT_PER_HOUR.member)) {
       for (const state of ['firing', 'resolved'] as const) script(world, { ...one, state });
-    pass(world, 50 * MINUTE_MS);
+      pass(world, 10 * MINUTE_MS);
+    }
     const states = [...script(world, { key: 'real' }), ...urgencies(pass(world, 11 * MINUTE_MS))];
     expect(states).toEqual(['11 over-allowance', '11 waiting']);
   });
@@ -308,17 +308,14 @@ describe('an alert that is severe enough to page a group', () => {
     expect(urgencies(done)).toEqual(['1 waiting']);
   });
 
-  test('that is held still pages after its recipient has acknowledged an alert in another room', () => {
+  test('pages at once although three cards of its sender are paging in another room', () => {
     const world = monitored();
     world.does(CAROL, { type: 'join', room: 'ops', create: true });
     world.join(BOB, 'ops');
     const pageIn = (room: string, event: { key: string }) =>
       urgencies(post(world, CAROL, { ...alert(event, { card: { title: '@bob' }, urgent: true }), room }));
     for (const one of numbered(3)) pageIn('lobby', one);
-    expect(pageIn('ops', { key: 'elsewhere' })).toEqual(['1 held']);
-    expect(urgencies(world.does(BOB, acknowledge(2)))).toEqual(['2 acknowledged']);
-    const events = pass(world, MINUTE_MS).events.filter(({ room }) => room === 'ops');
-    expect(urgencies({ events })).toEqual(['1 waiting']);
+    expect(pageIn('ops', { key: 'elsewhere' })).toEqual(['1 waiting']);
   });
 });
 
@@ -469,8 +466,17 @@ describe("a webhook's heartbeat", () => {
     expect(minutesLeft(world)).toBe(60);
   });
 
-  test('fires its alert again if the card is deleted while the heartbeat is still overdue', () => {
+  test('that pages keeps its alert firing on a new card if the card is deleted', () => {
     const world = everyHour();
+    pass(world, HOUR_MS);
+    aboutFirst(world, ALICE, { type: 'delete', room: 'lobby', index: 1 });
+    expect(openAlerts(world)).toMatchObject([{ index: 2, title: 'An alert whose card was deleted' }]);
+    expect(urgencies(pass(world, 5 * MINUTE_MS))).toEqual(['2 waiting']);
+  });
+
+  test('that pages nobody fires its alert again if the card is deleted while the heartbeat is still overdue', () => {
+    const world = everyHour();
+    world.does(ALICE, STOP_PAGING);
     pass(world, HOUR_MS);
     aboutFirst(world, ALICE, { type: 'delete', room: 'lobby', index: 1 });
     expect([isFiring(world), minutesLeft(world)]).toEqual([false, 1]);
@@ -478,6 +484,7 @@ describe("a webhook's heartbeat", () => {
 
   test('is refused while the room is archived, so that the sender knows that no alert could be posted', () => {
     const world = everyHour();
+    world.does(ALICE, STOP_PAGING);
     const archive = (on: boolean) =>
       world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'archived', on });
     expect(verdicts(archive(true))).toEqual(['ok']);

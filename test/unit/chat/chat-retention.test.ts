@@ -207,6 +207,8 @@ describe('when retention deletes a message,', () => {
   test('an alert gets no new card in an archived room, where nobody could resolve it', () => {
     const world = monitored();
     report(world, { key: 'k' });
+    // A room cannot be archived while a webhook pages in it.
+    world.does(ALICE, { type: 'set-alert-group', nick: 'monitor', severity: 'critical' });
     world.does(ALICE, forChat(HOUR_MS), { type: 'set-room-option', room: 'lobby', option: 'archived', on: true });
     expect(texts(pass(world, 4 * HOUR_MS))).toEqual(['The retention limit has deleted 1 open alert card.']);
   });

@@ -62,7 +62,7 @@ test("the digest covers a person's profile, keywords and away text, and reveals 
 
 /** For each field of a record, two random values that differ only in that field. */
 function variantsOf<Value>(schema: Schema<Value>): readonly (readonly [field: string, first: Value, changed: Value])[] {
-  const [first, ...others] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 12 }) as [Value, Value, ...Value[]];
+  const [first, ...others] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 32 }) as [Value, Value, ...Value[]];
   if (schema.holds.kind !== 'record') return [['the value', first, others[0]]];
   const encoded = (value: Value) => JSON.stringify(toRow(schema, value));
   return Object.keys(schema.holds.fields).map((field) => {

@@ -28,7 +28,10 @@ function must(world: World, session: string, ...commands: readonly Command[]): D
   return done;
 }
 
-/** Alice is the admin, and Carol is on call. Bob has invited Max from his laptop. Max owns a bot and a webhook, which page Carol. */
+/**
+ * Alice is the admin, and Carol is on call. Bob has invited Max from his laptop. Max owns a bot and a webhook, which page Carol.
+ * Neither is trusted, like those that a member has set up in 0.5.0. A trusted webhook would pass to an admin when Max is removed.
+ */
 function withMax(version?: number): World {
   const world = World.withTwo({ ...FIRST_LIMITS }, version).governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
   world.timeMs = START_MS;
@@ -44,7 +47,8 @@ function withMax(version?: number): World {
     ['add-bot', 'bot', BOT],
   ] as const) {
     must(world, MAX, { type, nick, room: 'lobby', renew: false, code: code(nick) });
-    must(world, MAX, { type: 'set-alert-group', nick, group: 'oncall', severity: 'error' });
+    must(world, ALICE, { type: 'set-alert-group', nick, group: 'oncall', severity: 'error' });
+    must(world, ALICE, { type: 'set-bot-budget', nick, own: false });
     world.open(session, '', { code: code(nick) });
   }
   return world;
@@ -79,6 +83,21 @@ const storm = (session: string) => (world: World) => {
     post(world, session, alert({ key }, { card: { title: '@carol' }, urgent: true }));
 };
 
+const trustedStorm = (world: World) => {
+  must(world, ALICE, { type: 'set-bot-budget', nick: 'bot', own: true });
+  storm(BOT)(world);
+};
+
+const snoozedAlert = (world: World) => {
+  post(world, HOOK, alert({ key: 'a' }));
+  must(world, CAROL, { type: 'snooze', room: 'lobby', index: 1, minutes: 60 });
+};
+
+const maintenanceWindow = (world: World) => {
+  must(world, CAROL, { type: 'snooze-webhook', nick: 'hook', minutes: 60 });
+  post(world, HOOK, alert({ key: 'a' }));
+};
+
 const heartbeat = (world: World) => must(world, MAX, { type: 'set-heartbeat', nick: 'hook', seconds: 3600 });
 
 /**
@@ -88,6 +107,11 @@ const heartbeat = (world: World) => must(world, MAX, { type: 'set-heartbeat', ni
 const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unknown>> = {
   urgentMessages: { 'urgent message': urgent(MAX), "bot's urgent message": urgent(BOT) },
   alertCards: { 'own alerts': storm(MAX), "bot's alerts": storm(BOT), "webhook's alerts": storm(HOOK) },
+  pagingCards: { "trusted bot's alerts": trustedStorm },
+  trackedAlerts: { "webhook's snoozed alert": snoozedAlert },
+  pagingSettings: { "webhook's maintenance window": maintenanceWindow },
+  alertEscalations: 'it only records past pages',
+  pagingClock: 'it belongs to no account',
   heartbeats: { "webhook's heartbeat": heartbeat },
   monitorAlerts: 'only their cards page',
   alertGroups: 'it has no time',
@@ -154,7 +178,12 @@ describe.each(SCENARIOS)('scheduled paging that a member has started (%s)', (nam
     suspendAtProvider(world);
     expect(pagesIn(pass(world, 2 * HOUR_MS)).length > 0).toBe(name.startsWith('webhook'));
   });
+});
 
+// Version 0.5.0 has neither snoozes nor maintenance windows.
+const SCENARIOS_OF_0_5 = SCENARIOS.filter(([, start]) => start !== snoozedAlert && start !== maintenanceWindow);
+
+describe.each(SCENARIOS_OF_0_5)('scheduled paging that a member has started under 0.5.0 (%s)', (name, start) => {
   test("will keep paging after the member's removal while the cluster runs the protocol of 0.5.0, and stop when the cluster is upgraded", () => {
     const world = withMax(VERSION_0_5);
     start(world);
@@ -193,7 +222,7 @@ test('a group whose only member is suspended escalates to its fallback at once',
 test('a held-back alert that is due to start paging does not page if its sender is suspended before the next periodic sweep', () => {
   const world = withMax();
   storm(HOOK)(world);
-  post(world, HOOK, alert({ key: 'a', state: 'resolved' }));
+  world.timeMs += 2 * MINUTE_MS;
   reportTheft(world);
   expect(pagesIn(world.sweep(0))).toEqual([]);
 });
@@ -216,19 +245,15 @@ test("cancelling a removed person's urgent message does not notify its recipient
 });
 
 describe('alerts that stop paging because their sender has lost access', () => {
-  test('get a thread reply that notifies the people who were paged, and cause one notice to the admins', () => {
+  test('become unanswered, get a reply that notifies the people who were paged, and cause one notice to the admins', () => {
     const world = withMax();
     storm(HOOK)(world);
-    expect(urgencies(must(world, ALICE, REMOVAL))).toEqual(['1 unanswered', '2 unanswered', '3 unanswered']);
+    expect(urgencies(must(world, ALICE, REMOVAL))).toEqual([1, 2, 3, 4].map((index) => `${index} unanswered`));
     pass(world, MINUTE_MS);
-    const replies = repliesIn(world).map((run) => {
-      const { notified, threadOnly } = storedDetails(run);
-      return `${run.nick} to ${run.target}: ${threadOnly ? 'in the thread' : nicksOf(world, notified?.mention)}`;
-    });
-    expect(replies).toEqual([
-      ...[1, 2, 3].map((index) => `${NOTICE_SENDER_NICK} to ${index}: carol`),
-      `${NOTICE_SENDER_NICK} to 4: in the thread`,
-    ]);
+    const replies = repliesIn(world).map(
+      (run) => `${run.nick} to ${run.target}: ${nicksOf(world, storedDetails(run).notified?.mention)}`,
+    );
+    expect(replies).toEqual([1, 2, 3].map((index) => `${NOTICE_SENDER_NICK} to ${index}: carol`));
     expect(noticesTo(world, ALICE)).toEqual([expect.stringMatching(/^hook has lost access.* 4 open alert cards/)]);
   });
 
@@ -253,7 +278,7 @@ describe('alerts that stop paging because their sender has lost access', () => {
     post(world, HOOK, alert({ key: 'a' }));
     must(world, ALICE, REMOVAL);
     expect(world.sweep(3 * DAY_MS).events.flatMap(({ kind, text }) => (kind === 'message' ? text : []))).toEqual([
-      'The retention limit has deleted 1 open alert card and 1 unanswered urgent message.',
+      'The retention limit has deleted 1 open alert card.',
     ]);
   });
 });
@@ -284,12 +309,13 @@ test("suspending a webhook's owner pauses its heartbeat check with one notice, a
   expect(pagesIn(pass(world, 2 * MINUTE_MS))).toHaveLength(1);
 });
 
-test('when an account with many held-back alerts is removed, the replies saying that paging has stopped are spread over several log rounds', () => {
+test('when an account with many held-back alerts is removed, the events saying that paging has stopped are spread over several log rounds', () => {
   const world = withMax();
   for (let key = 0; key < 40; key += 1) post(world, HOOK, alert({ key: `${key}` }));
   world.apply({ type: 'limits', limits: { ...world.state.limits, roundWork: 4096 } });
   must(world, ALICE, REMOVAL);
-  expect(repliesIn(world).length).toBeLessThan(20);
+  const stopped = () => urgencies({ events: world.history }).filter((one) => one.endsWith('unanswered'));
+  expect(stopped().length).toBeLessThan(20);
   expect(pagesIn(pass(world, 6 * MINUTE_MS))).toEqual([]);
-  expect(repliesIn(world)).toHaveLength(40);
+  expect(stopped()).toHaveLength(40);
 });

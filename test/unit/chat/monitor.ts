@@ -14,8 +14,8 @@ export const HOOK = id(0x400c);
 export const START_MS = 1_000_000_000;
 
 /** Creates a chat with a webhook that the admin owns. Its critical alerts page Bob. */
-export function monitored(): World {
-  const world = team();
+export function monitored(version?: number): World {
+  const world = team(version);
   world.does(ALICE, { type: 'add-webhook', nick: 'monitor', room: 'lobby', renew: false, code: code('monitor') });
   world.open(HOOK, '', { code: code('monitor') });
   world.does(ALICE, setGroup('oncall', 'bob'));

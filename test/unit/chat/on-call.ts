@@ -24,8 +24,8 @@ export const setFallback = (group: string, fallback: string, afterMinutes = 7): 
 });
 
 /** Creates a chat whose admin is Alice. Everybody except the user `outsider` is in the lobby, and Bob owns the bot. */
-export function team(): World {
-  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
+export function team(version?: number): World {
+  const world = World.withTwo(FIRST_LIMITS, version).governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
   for (const [session, nick] of [
     [CAROL, 'carol'],
     [DAVE, 'dave'],

@@ -58,7 +58,8 @@ function worldWithEscalations(): World {
     { type: 'allow-urgent', on: false },
   );
   call('@oncall two');
-  world.sweep(HOUR_MS);
+  // The message is given up only after its fallback was paged, which takes a sweep of its own.
+  for (const afterMs of [HOUR_MS / 6, HOUR_MS]) world.sweep(afterMs);
   call('@oncall three');
   world.sweep(HOUR_MS / 6);
   return world;

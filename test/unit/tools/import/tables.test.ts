@@ -7,12 +7,13 @@ import { TABLES } from '../../../../src/chat/snapshot';
 
 /** Tables whose user data is in the records of an export, or can be derived from them. */
 const EXPORTED = `people rooms credentials lastCredential permissions files ownBudgets pins threads profiles identities emailAddresses
-  guestEndDates branding chatRetention userGroups urgentOptOuts mailService alertGroups heartbeats`;
+  guestEndDates branding chatRetention userGroups urgentOptOuts mailService alertGroups heartbeats pagingSettings`;
 /** Tables of deletions and erasures. An export reflects them by leaving out what was deleted. */
 const APPLIED = 'deletedMessages replacedTexts movedFloors erasedAuthors deletedFiles erasures';
 /** Tables that describe the running cluster or operations in progress, and so are not exported. */
 const TRANSIENT = `sessions endedSessions usedKeys pushSender identityProvider terminals alerts lastBackup backupReports incidents
-  accountRequests alarms deviceLinks urgentMessages urgentAllowances letters notificationTests monitorAlerts alertCards exportGrants`;
+  accountRequests alarms deviceLinks urgentMessages urgentAllowances letters notificationTests monitorAlerts alertCards exportGrants
+  trackedAlerts pagingCards alertEscalations pagingClock`;
 /** Tables that docs/reference/export.md documents as left out. The time zone is the only personal setting that is exported. */
 const LEFT_OUT = `grants markers conversationMarkers threadReaders markedReplies inbox settled outsideMentions reminders settings locks
   subscribers mailboxes joinLinks`;
