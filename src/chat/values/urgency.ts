@@ -32,7 +32,7 @@ export const URGENCY_DETAILS = {
   byPerson: optional(count),
   /** In the state `acknowledged`: set if the alerts are snoozed, to the snooze's end in milliseconds since the epoch. */
   until: optional(count),
-  /** In the state `waiting` of an alert: the log position of the page, which an acknowledgement names. */
+  /** For an alert: the log position of its page or of this state, which an acknowledgement or a snooze names. */
   revision: optional(count),
   /** In the state `waiting` of an alert: how many alerts on other cards the page covers too. */
   more: optional(count),

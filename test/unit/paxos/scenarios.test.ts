@@ -21,44 +21,17 @@
  *   connection A B down|up  makes the transport of A report that its connection to B has closed or opened
  *   trace all|brief|off     chooses which messages are printed; `brief` leaves out heartbeats, their replies, and votes
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { showBallot } from '../../../src/paxos/ballot';
+import { testScenarios } from '../../support/scenario-files';
 import { Cluster } from './harness';
 import { short, textOf } from './trace';
 
-const FOLDER = join(__dirname, 'scenarios');
-const DASHES = '----';
-
-const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
-
-test.each(files)('the Paxos scenario %s produces its recorded message trace', (name) => {
-  const path = join(FOLDER, name);
-  const written = readFileSync(path, 'utf8');
-  const played = play(written);
-  if (process.env.SYNOD_REWRITE === '1') writeFileSync(path, played);
-  else expect(played).toBe(written);
-});
-
-test('the folder of Paxos scenarios is not empty', () => {
-  expect(files.length).toBeGreaterThanOrEqual(8);
-});
-
-/** Runs the commands of a file. @returns the file with the resulting traces */
-function play(text: string): string {
-  const story = new Story();
-  const blocks = text.split(/\n\n+/).map((block) => block.trimEnd());
-  return `${blocks.map((block) => playBlock(story, block)).join('\n\n')}\n`;
-}
-
-function playBlock(story: Story, block: string): string {
-  const lines = block.split('\n');
-  const dashes = lines.indexOf(DASHES);
-  const commands = dashes < 0 ? lines : lines.slice(0, dashes);
-  for (const command of commands) if (!command.startsWith('#')) story.play(command);
-  const trace = story.take();
-  return [...commands, ...(trace.length > 0 || dashes >= 0 ? [DASHES, ...trace] : [])].join('\n');
-}
+testScenarios(
+  'the Paxos scenario %s produces its recorded message trace',
+  join(__dirname, 'scenarios'),
+  () => new Story(),
+);
 
 class Story {
   private cluster = new Cluster(3);

@@ -257,5 +257,7 @@ function show(application: Application, card: PagingCard, facts: Facts | undefin
   if (shown === card.shown) return;
   state.table(PagingCards).put({ ...card, shown });
   if (details.state === 'waiting') setPaging(application, card, facts?.earlier ?? []);
-  announce(application, card, details, state.personNumbered(details.byPerson ?? 0)?.nick ?? NOTICE_SENDER_NICK);
+  // Every state has a revision, because an alert can lose its owner without an edit of its card.
+  const revised = { revision: state.position + 1, ...details };
+  announce(application, card, revised, state.personNumbered(details.byPerson ?? 0)?.nick ?? NOTICE_SENDER_NICK);
 }

@@ -110,7 +110,7 @@ export function acknowledgeCard(application: Application, person: Person, card: 
   own(application, person, unowned);
 }
 
-/** Snoozes the alerts that a person saw on a card, or with `until` undefined ends their snooze. @returns whether any has changed */
+/** Snoozes the alerts that a person saw on a card, or with `until` undefined ends all its snoozes. @returns whether any has changed */
 export function snoozeCard(
   application: Application,
   person: Person,
@@ -119,7 +119,7 @@ export function snoozeCard(
   until?: number,
 ) {
   const { state } = application;
-  const shown = alertsShown(state, card, revision);
+  const shown = alertsShown(state, card, until === undefined ? state.position + 1 : revision);
   if (until !== undefined) {
     own(application, person, shown, until);
     return shown.length > 0;
