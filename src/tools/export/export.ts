@@ -14,8 +14,10 @@ import type { ChatMachine } from '../../chat/machine';
 import { OwnBudgets } from '../../chat/rules/budgets';
 import { allowsUrgent, UrgentMessages } from '../../chat/rules/escalations';
 import { EmailAddresses, emailOf, Identities } from '../../chat/rules/identity-state';
+import { pagingRoomsOf, trustedGroupOf } from '../../chat/rules/paging-rights';
 import { AlertGroups } from '../../chat/state/alerts';
 import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
+import { PagingSettings } from '../../chat/state/paging';
 import { isBot, type Person } from '../../chat/state/people';
 import { Permissions } from '../../chat/state/permissions';
 import { ChatRetention } from '../../chat/state/retention';
@@ -24,8 +26,10 @@ import { messageKey } from '../../chat/state/table';
 import { groupNumbered, UserGroups } from '../../chat/state/user-groups';
 import type { CardDetails } from '../../chat/values/alerts';
 import { type Attachment, isOfFile } from '../../chat/values/attachments';
+import { VERSION_0_6 } from '../../chat/values/cluster';
 import { type EventRun, eventsOf } from '../../chat/values/events';
 import { HOST_ADMIN, NOTICE_SENDER, type PersonKey } from '../../chat/values/ids';
+import { DEFAULT_EXPIRY_MINUTES } from '../../chat/values/limits';
 import { AUDIT_ROOM, isConversation } from '../../chat/values/names';
 import { replyDetailsIn } from '../../chat/values/replies';
 import type { UrgencyDetails } from '../../chat/values/urgency';
@@ -161,7 +165,7 @@ async function* settingsAndPhotosOf(chat: ChatMachine, history: History, backup:
   const [permissions] = chat.table(Permissions).rows();
   const [retention] = chat.table(ChatRetention).rows();
   const mailTexts = chat.table(MailService).of().withTexts ? undefined : false;
-  const settings = { permissions, retention, mailTexts };
+  const settings = { permissions, retention, mailTexts, healthGroup: healthGroupOf(chat) };
   if (branding || Object.values(settings).some((one) => one !== undefined))
     yield { type: 'chat', name: branding?.name ?? '', icon: await dataOf(pictureOf(chat)), ...settings };
   for (const { key, nick } of chat.people.values()) {
@@ -209,10 +213,21 @@ function alertSettingsOf(chat: ChatMachine, { key, number }: Person) {
   const rule = chat.table(AlertGroups).get(String(number));
   const heartbeat = chat.table(Heartbeats).get(key);
   const group = rule && groupNumbered(chat, rule.group);
+  const { expiryMinutes } = chat.table(PagingSettings).of(String(number));
   return {
     ...(group && { alertGroup: { name: group.name, severity: rule.severity } }),
+    // Without this field, an import would decide whether to trust the webhook, as the upgrade from 0.5.0 does.
+    ...(group && chat.isEnabled(VERSION_0_6) && { ownBudget: chat.table(OwnBudgets).has(key) }),
+    ...(expiryMinutes !== DEFAULT_EXPIRY_MINUTES && { alertExpiryMinutes: expiryMinutes }),
     ...(heartbeat && { heartbeatSeconds: heartbeat.seconds }),
   };
+}
+
+/** The group that Synod's own problems page, and the room in which they do so; undefined if they page the admins. */
+function healthGroupOf(chat: ChatMachine) {
+  const group = trustedGroupOf(chat, 0);
+  const [room] = pagingRoomsOf(chat, 0);
+  return group && room && { name: group.name, room: room.name };
 }
 
 function* groupsOf(chat: ChatMachine): Iterable<WrittenRecord> {

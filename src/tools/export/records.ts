@@ -22,7 +22,9 @@ import {
   MAX_HEARTBEAT_SECONDS,
   MAX_IN_CONVERSATION,
   MAX_NAME_UNITS,
+  MAX_SNOOZE_MINUTES,
   MAX_STRING_BYTES,
+  MIN_EXPIRY_MINUTES,
   MIN_HEARTBEAT_SECONDS,
 } from '../../chat/values/limits';
 import { plain } from '../../client/text/irc';
@@ -156,6 +158,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     ownBudget: z.boolean().optional(),
     allowUrgent: z.boolean().optional(),
     alertGroup: z.strictObject({ name, severity: z.enum(SEVERITIES) }).optional(),
+    alertExpiryMinutes: count.min(MIN_EXPIRY_MINUTES).max(MAX_SNOOZE_MINUTES).optional(),
     heartbeatSeconds: count.min(MIN_HEARTBEAT_SECONDS).max(MAX_HEARTBEAT_SECONDS).optional(),
   }),
   z.strictObject({
@@ -226,6 +229,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     permissions: z.strictObject({ invite: z.enum(INVITERS), deleteHistory: z.enum(DELETERS) }).optional(),
     retention: z.strictObject({ ageMs: count }).optional(),
     mailTexts: z.boolean().optional(),
+    healthGroup: z.strictObject({ name, room: roomName }).optional(),
   }),
   z.strictObject({ type: z.literal('end') }),
 ]);

@@ -1,9 +1,10 @@
-/** Imports a bot's or webhook's alert settings: the group that its alerts page, and the heartbeat that it expects. */
+/** Imports whom the alerts of a bot, a webhook or Synod itself page, when their acknowledgements expire, and heartbeats. */
 
 import { expectHeartbeat, Heartbeats, MAX_HEARTBEATS } from '../../../chat/features/alerts/heartbeats';
 import type { ChatMachine } from '../../../chat/machine';
 import { trustIfOwnerMay } from '../../../chat/rules/paging-rights';
 import { AlertGroups } from '../../../chat/state/alerts';
+import { PagingSettings } from '../../../chat/state/paging';
 import { isBot, type Person } from '../../../chat/state/people';
 import type { UserGroup } from '../../../chat/state/user-groups';
 import { IMPORT_ROUND } from '../../../chat/values/events';
@@ -16,7 +17,7 @@ import { badInput, type RecordOf, shown } from '../../export/records';
 export function addAlertSettings(
   state: ChatMachine,
   person: Person,
-  { alertGroup, heartbeatSeconds }: Partial<RecordOf<'person'>>,
+  { alertGroup, alertExpiryMinutes, heartbeatSeconds, ownBudget }: Partial<RecordOf<'person'>>,
   groupOf: (written: string) => UserGroup | undefined,
 ): void {
   if (person.state === 'removed') return;
@@ -26,7 +27,12 @@ export function addAlertSettings(
     if (!isBot(person)) throw invalid('only a bot or a webhook can have the field "alertGroup"; remove it');
     if (!group) throw invalid('the field "alertGroup" must name a group in the import');
     state.table(AlertGroups).put({ author: person.number, group: group.number, severity: alertGroup.severity });
-    trustIfOwnerMay(state, person.number);
+    // An export of 0.5.0 does not say whether a webhook is trusted.
+    if (ownBudget === undefined) trustIfOwnerMay(state, person.number);
+  }
+  if (alertExpiryMinutes) {
+    if (!isBot(person)) throw invalid('only a bot or a webhook can have the field "alertExpiryMinutes"; remove it');
+    state.table(PagingSettings).merge({ author: person.number, expiryMinutes: alertExpiryMinutes });
   }
   if (heartbeatSeconds) {
     if (person.role !== 'webhook') throw invalid('only a webhook can have the field "heartbeatSeconds"; remove it');
@@ -36,4 +42,14 @@ export function addAlertSettings(
       throw invalid(`a chat has at most ${MAX_HEARTBEATS.ofAll} heartbeats; remove some`);
     expectHeartbeat(state.newApplication(IMPORT_ROUND, state.time, state.monotonicTime), person, heartbeatSeconds);
   }
+}
+
+/**
+ * Lets Synod's own problems page a group in the room with this key.
+ * @throws ExitError if the import lacks the group or the room
+ */
+export function addHealthGroup(state: ChatMachine, group: UserGroup | undefined, room: string | undefined): void {
+  if (!group || !room) throw badInput('the chat', 'the field "healthGroup" must name a group and a room in the import');
+  state.table(AlertGroups).put({ author: 0, group: group.number, severity: 'critical' });
+  state.table(PagingSettings).merge({ author: 0, room });
 }

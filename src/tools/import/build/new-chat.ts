@@ -77,7 +77,7 @@ import { KEY_BYTES, keyText } from '../../../lib/signer';
 import { PROTOCOL_VERSION } from '../../../protocol/wire/frames';
 import { badInput, clean, type RecordOf, shown } from '../../export/records';
 import type { Downloads } from '../read/downloads';
-import { addAlertSettings } from './alert-settings';
+import { addAlertSettings, addHealthGroup } from './alert-settings';
 import { contentOf } from './cards';
 import { type Catalogue, type Entry, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
@@ -289,10 +289,14 @@ export class NewChat {
     return application.runs;
   }
 
-  addChat({ name = '', icon, permissions, retention, mailTexts }: RecordOf<'chat'>): readonly EventRun[] {
+  addChat({ name = '', icon, permissions, retention, mailTexts, healthGroup }: RecordOf<'chat'>): readonly EventRun[] {
     if (permissions) this.state.table(Permissions).put(permissions);
     if (retention) this.state.table(ChatRetention).put(retention);
     if (mailTexts === false) this.state.table(MailService).merge({ withTexts: false });
+    if (healthGroup) {
+      const room = this.catalogue.rooms.get(healthGroup.room);
+      addHealthGroup(this.state, this.groupOf(healthGroup.name), room && this.rooms.get(room));
+    }
     this.state.table(Branding).merge({ name: cleanProfileText(name) });
     if (name.length > MAX_PROFILE_UNITS) this.options.tell("left out the end of the chat's name, as it is too long");
     return icon ? this.addPicture(icon) : [];

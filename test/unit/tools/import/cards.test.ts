@@ -1,8 +1,11 @@
 /** Cards and alerts in exports and imports. */
 
+import type { Command } from '../../../../src/chat/api/commands';
 import { Heartbeats, MAX_HEARTBEATS } from '../../../../src/chat/features/alerts/heartbeats';
+import { pagingRoomsOf, trustedGroupOf } from '../../../../src/chat/rules/paging-rights';
 import { AlertCards } from '../../../../src/chat/state/alerts';
 import { textOfAlert } from '../../../../src/chat/values/alerts';
+import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
 import { keyFor } from '../../../support/people';
 import { runQuery } from '../../chat/queries';
 import { ALICE, code, World } from '../../chat/world';
@@ -98,7 +101,51 @@ test('after an export and import, a webhook pages the same group, and its heartb
   expect(chat.table(Heartbeats).rows()).toMatchObject([{ dueAt: chat.monotonicTime + 300_000 }]);
 });
 
+/** Creates a chat in which the admin's webhook pages a group, applies these commands, and imports the chat's export. */
+async function importedAfter(commands: readonly Command[], version?: number) {
+  const world = World.withTwo({}, version).governedBy(ALICE);
+  world.does(
+    ALICE,
+    { type: 'set-group', group: 'oncall', nicks: ['bob'] },
+    { type: 'add-webhook', nick: 'monitor', room: 'lobby', code: code('url'), renew: false },
+    { type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity: 'error' },
+    ...commands,
+  );
+  return (await imported({ all: jsonl(...(await exported(await backupOf(world)))) })).chat;
+}
+
+test("an export and import keep a webhook's expiry, and the group and room of Synod's own problems", async () => {
+  const chat = await importedAfter([
+    { type: 'set-alert-expiry', nick: 'monitor', minutes: 90 },
+    { type: 'set-health-group', group: 'oncall', room: 'lobby' },
+  ]);
+  expect(runQuery(chat, keyFor(ALICE), 'coverage', { group: 'oncall' })).toMatchObject([
+    { sender: 'monitor', expiryMinutes: 90 },
+    { sender: '_synod', severity: 'critical' },
+  ]);
+  expect(pagingRoomsOf(chat, 0).map(({ name }) => name)).toEqual(['lobby']);
+});
+
+test.each<[string, boolean, readonly Command[], number?]>([
+  ['that was trusted', true, []],
+  ['whose own budget was taken away', false, [{ type: 'set-bot-budget', nick: 'monitor', own: false }]],
+  ['that an admin has set up in 0.5.0', true, [], VERSION_0_5],
+])('an imported webhook %s is trusted: %s', async (...[, isTrusted, commands, version]) => {
+  const chat = await importedAfter(commands, version);
+  expect(trustedGroupOf(chat, chat.personNamed('monitor')?.number ?? -1) !== undefined).toBe(isTrusted);
+});
+
 test.each([
+  { name: 'nobody', room: 'ops' },
+  { name: 'oncall', room: 'nowhere' },
+])('the invalid health group %j makes the import fail', async (healthGroup) => {
+  const all = jsonl({ type: 'chat', healthGroup }, { type: 'group', name: 'oncall' }, { type: 'room', name: 'ops' });
+  await expect(imported({ all })).rejects.toThrow(/must name a group and a room in the import/);
+});
+
+test.each([
+  [{ role: 'member', alertExpiryMinutes: 60 }, /only a bot or a webhook/],
+  [{ role: 'bot', alertExpiryMinutes: 1 }, /alertExpiryMinutes/],
   [{ role: 'bot', alertGroup: { name: 'nobody', severity: 'error' } }, /must name a group in the import/],
   [{ role: 'member', alertGroup: { name: 'oncall', severity: 'error' } }, /only a bot or a webhook/],
   [{ role: 'bot', heartbeatSeconds: 300 }, /only a webhook/],
