@@ -18,7 +18,7 @@
  *   NICK answers                      from now on, acknowledges each page after a minute
  *   NICK snoozes CARD DURATION        snoozes a card; 0m ends its snooze
  *   NICK resolves CARD                resolves a card by hand
- *   NICK sends JSON                   sends any other command; the webhook can too
+ *   NICK sends JSON                   sends any other command; so can `monitor`, and Bob's bot `rota`
  *   NICK loses the phone              removes their contact method
  *   cards                             prints the state that each card shows
  *   rings                             prints how often each phone has rung since the last `rings`
@@ -35,7 +35,7 @@ import { asPage } from '../../../src/server/push/pages';
 import { withEdits } from '../../../src/store/history/target-index';
 import { testScenarios } from '../../support/scenario-files';
 import { alert, cardsOf, HOOK, monitored, START_MS } from '../chat/monitor';
-import { CAROL, DAVE, GATEWAY, GUEST, nicksOf, post, setFallback, setGroup } from '../chat/on-call';
+import { BOT, CAROL, DAVE, GATEWAY, GUEST, nicksOf, post, setFallback, setGroup } from '../chat/on-call';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
 import { ALICE, BOB, sweepDue } from '../chat/world';
 
@@ -46,6 +46,7 @@ const SESSIONS: Record<string, string> = {
   dave: DAVE,
   gus: GUEST,
   monitor: HOOK,
+  rota: BOT,
 };
 const UNITS_MS: Record<string, number> = { s: 1000, m: MINUTE_MS, h: HOUR_MS, d: DAY_MS };
 const TICK_MS = 30_000;
