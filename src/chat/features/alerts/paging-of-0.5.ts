@@ -20,6 +20,7 @@ import { messageKey } from '../../state/table';
 import { HOUR_MS, URGENT_REPEAT_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
 import { NO_HISTORY } from '../on-call/decision';
+import { shownAs } from '../on-call/escalation';
 import { onFiring, refreshCard } from '../on-call/ownership';
 import { beginEscalation, endEscalation, markUrgent, pagesAll } from '../on-call/urgent';
 import { announce, hasAllowance } from '../on-call/urgent-state';
@@ -157,11 +158,14 @@ function keepPaging(application: Application, card: AlertCard): void {
   for (const alert of alerts.sort((a, b) => (a.key < b.key ? -1 : 1))) onFiring(application, alert);
   state.table(AlertCards).put({ ...card, held: undefined });
   const paging = refreshCard(application, card, { mentioned });
-  if (!paging || !row) return;
+  if (!paging) return;
+  // The card has announced this state already. Without that record it would ring again now, and would not announce its end.
+  const shown = shownAs({ state: row ? 'waiting' : 'held' });
+  if (!row) return state.table(PagingCards).put({ ...paging, shown });
   const now = toPagingTime(state, time);
   const lastAt = Math.min(now, Math.max(0, row.dueAt - URGENT_REPEAT_MS));
   const paged = { firstAt: Math.min(lastAt, row.postedAt), lastAt, revision: state.position + 1, carrier: index };
-  state.table(PagingCards).put({ ...paging, paged });
+  state.table(PagingCards).put({ ...paging, paged, shown });
   state
     .table(AlertEscalations)
     .put({ author, room, mentioned, ...NO_HISTORY, recipients: row.called, keptUntil: monotonicTime + HOUR_MS });

@@ -247,13 +247,18 @@ function pagingState({ index, paged }: PagingCard, { cards, audience }: Facts): 
   };
 }
 
+/** Identifies an announced state, for a card's field `shown`. */
+export function shownAs({ state, byPerson, until, carrier, dueAt }: UrgencyDetails): string {
+  return [state, byPerson, until, carrier, dueAt].join();
+}
+
 /** Announces a card's state if it has changed, and starts or ends the card's urgent message to match. */
 function show(application: Application, card: PagingCard, facts: Facts | undefined): void {
   const { state } = application;
   const details = stateOf(state, card, facts);
   if (details?.state !== 'waiting') endPaging(application, card);
   if (!details) return;
-  const shown = [details.state, details.byPerson, details.until, details.carrier, details.dueAt].join();
+  const shown = shownAs(details);
   if (shown === card.shown) return;
   state.table(PagingCards).put({ ...card, shown });
   if (details.state === 'waiting') setPaging(application, card, facts?.earlier ?? []);
