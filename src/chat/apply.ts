@@ -389,6 +389,11 @@ const COVERAGE_COMMANDS: ReadonlySet<string> = new Set([
     'silence',
     'mute',
     'set-moderator',
+    'add-to-room',
+    'invite-to-room',
+    'set-room-option',
+    'delete-room',
+    'allow-urgent',
   ] satisfies PlainCommand['type'][]),
 ]);
 
