@@ -140,8 +140,10 @@ export function switchPagingRules(application: Application): void {
       application,
       `Members have made these webhooks page a group. They page only five times an hour until you confirm each with /webhook alerts NAME GROUP SEVERITY: ${unconfirmed.join(', ')}`,
     );
+  // `forgetPages` marks the pages in a restored backup with the time 0.
+  const isRestored = (card: AlertCard) => state.table(UrgentMessages).get(messageKey(card))?.postedAt === 0;
   for (const card of state.table(AlertCards).rows())
-    if (card.held || isPaging(state, card)) keepPaging(application, card);
+    if (card.held || (isPaging(state, card) && !isRestored(card))) keepPaging(application, card);
 }
 
 function keepPaging(application: Application, card: AlertCard): void {

@@ -31,7 +31,6 @@ import {
 import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { messageKey } from '../../state/table';
 import { groupNamed, groupNumbered, type UserGroup } from '../../state/user-groups';
 import { Severity } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
@@ -237,7 +236,8 @@ export function forgetPages(state: ChatState): void {
   for (const card of cards.rows()) {
     const [row] = messages.ofMessage(card);
     if (card.held) cards.put({ ...card, held: undefined });
-    if (row?.state === 'waiting') messages.delete(messageKey(row));
+    // The first sweep gives up a message that is long overdue, and announces that, so that the card does not seem to page.
+    if (row?.state === 'waiting') messages.put({ ...row, groups: [], postedAt: 0, dueAt: 0 });
   }
   state.table(TrackedAlerts).deleteAll(state.table(TrackedAlerts).rows());
   state.table(PagingCards).deleteAll(state.table(PagingCards).rows());

@@ -4,6 +4,8 @@ import { Locks } from '../../../../src/chat/features/programs/locks';
 import { confirmedAt, judge } from '../../../../src/chat/rules/identity-policy';
 import { IdentityProvider } from '../../../../src/chat/rules/identity-state';
 import { type Marks, unpackMarks } from '../../../../src/chat/state/retention';
+import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
+import { HOUR_MS } from '../../../../src/chat/values/limits';
 import { beganFromBackup } from '../../../../src/chat/values/log-id';
 import { restore as restoreCommand } from '../../../../src/cli/data/backup';
 import { init } from '../../../../src/cli/install/init';
@@ -19,6 +21,7 @@ import { restoreBackup } from '../../../../src/tools/backup/restore';
 import { RestorePoints } from '../../../../src/tools/backup/restore-points';
 import { addPasskey } from '../../../support/passkey';
 import { keyFor } from '../../../support/people';
+import { HOOK, monitored, openAlerts, pass, report, urgencies } from '../../chat/monitor';
 import { RULES } from '../../chat/vouching';
 import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
 import { imported } from '../import/imported';
@@ -257,3 +260,20 @@ test("restore finds out from the host's key file which server to restore, and te
     expect(told).toContain(expected);
   await expect(restoreCommand(from, { config: out })).rejects.toThrow('no server is on this host');
 });
+
+test.each([VERSION_0_5, VERSION_0_6])(
+  'the alerts in a backup of protocol version %i stay open after a restore, and page only after their next report',
+  async (version) => {
+    const before = monitored(version);
+    const keys = ['web', 'mail', 'disk', 'db'];
+    for (const key of keys) report(before, { key, severity: 'critical' });
+    const { chat, round } = await restore(await backupOf(before));
+    const world = Object.assign(new World(), { state: chat, round, timeMs: before.timeMs });
+    world.apply({ type: 'log-id', id: id(0xeee), version }, { type: 'version', version: VERSION_0_6 });
+    // The fourth card was held back. The others must no longer say that they are paging.
+    expect(urgencies(pass(world, HOUR_MS))).toEqual(['1 unanswered', '2 unanswered', '3 unanswered']);
+    expect(openAlerts(world)).toHaveLength(4);
+    expect(world.knock(HOOK, '', { code: code('monitor') })).toBe('in');
+    expect(urgencies(report(world, { key: 'db', severity: 'critical' }))).toEqual(['4 waiting']);
+  },
+);
