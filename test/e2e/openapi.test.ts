@@ -105,7 +105,15 @@ test('real API results and events have the fields and types that the OpenAPI doc
   await bot('alert', { room, card, alerts: ['db1', 'db2'].map((key) => ({ key, label: key })) });
   await call('alert-cards', { room });
   await call('alert-settings', { nick: 'deployer' });
-  await call('resolve-alert', { room, index: (await call('alerts', { room })).rows[0].index });
+  const firing = { room, index: (await call('alerts', { room })).rows[0].index };
+  await call('acknowledge-alerts', { ...firing, revision: 0 });
+  await call('snooze', { ...firing, minutes: 60 });
+  await call('resolve-alert', firing);
+  await call('test-alert', { nick: 'deployer' });
+  await call('set-alert-expiry', { nick: 'deployer', minutes: 60 });
+  await call('set-health-group', { group: 'oncall', room });
+  await call('snooze-webhook', { nick: 'deployer', minutes: 60 });
+  expect((await call('coverage', { nick: 'deployer' })).rows).toMatchObject([{ snoozedBy: 'alicia' }]);
   await call('add-consumer', { name: 'main' });
   const [{ position }] = (await call('consumers')).rows;
   await call('topic', { room, text: 'releases' });

@@ -60,9 +60,10 @@ const BEGINNING: readonly Step[] = [
     ['dan', { type: 'react', room, index: 1, emoji: '🎉', on: true }],
     ['dan', { type: 'pin', room, index: 1 }],
   ]),
-  ...['oncall', 'leads'].map((group): Step => ['ann', { type: 'set-group', group, nicks: ['bea'] }]),
+  ...['oncall', 'leads', 'spare'].map((group): Step => ['ann', { type: 'set-group', group, nicks: ['bea'] }]),
   ['cat', say('dev', 'wake up, @oncall', { kind: 'urgent' })],
   ['cat', { ...alert({ key: 'disk' }), room: 'dev' }],
+  ['cat', { ...alert({ key: 'backup' }, { card: { title: 'no backup, @bea' }, urgent: true }), room: 'dev' }],
   ['cat', { type: 'add-webhook', nick: 'monitor', room: 'dev', renew: false, code: code('monitor') }],
 ];
 

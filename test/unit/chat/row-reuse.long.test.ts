@@ -105,6 +105,14 @@ function logOf(seed: number): readonly Round[] {
         { type: 'set-heartbeat', nick: 'monitor', seconds: 60 + at },
       ]),
     ),
+    ...[10, 20].map((minutes) =>
+      roundOf(1, [
+        { type: 'set-alert-expiry', nick: 'monitor', minutes },
+        { type: 'test-alert', nick: 'monitor' },
+        { type: 'snooze-webhook', nick: 'monitor', minutes },
+        { type: 'snooze-webhook', nick: 'monitor', minutes: 0 },
+      ]),
+    ),
     roundOf(2, [
       { type: 'set-mailbox', email: 'bob@example.org' },
       { type: 'mail-unread', on: true },
@@ -161,5 +169,6 @@ test('after random commands, no table mutates a row in place, and the state matc
     'deviceLinks',
     'incidents',
     'grants',
+    'pagingClock',
   ]);
 });

@@ -66,6 +66,20 @@ const amount = fc.constantFrom(0, 0, 1, 5, 40);
 const key = fc.constantFrom(...SESSIONS.map(keyFor));
 const who = fc.oneof(nick, key, fc.constant('bob'));
 
+const sender = fc.constantFrom('robot', 'robot', 'alerts');
+const cardIndex = fc.constantFrom(1, 1, 2, 3);
+const minutes = fc.constantFrom(0, 1, 60);
+const pagingCommands: fc.Arbitrary<Command> = fc.oneof(
+  fc.constant<Command>({ type: 'set-alert-group', nick: 'robot', group: 'ops', severity: 'error' }),
+  fc.constantFrom('a', 'b').map((name) => alert({ key: name }, { card: { title: '@bob' }, urgent: true })),
+  fc.record({ type: fc.constant('acknowledge-alerts'), room, index: cardIndex, revision: fc.nat(99) }),
+  fc.record({ type: fc.constant('snooze'), room, index: cardIndex, minutes }),
+  fc.record({ type: fc.constant('snooze-webhook'), nick: sender, minutes }),
+  fc.record({ type: fc.constant('test-alert'), nick: sender }),
+  fc.record({ type: fc.constant('set-alert-expiry'), nick: sender, minutes: fc.constant(10) }),
+  fc.record({ type: fc.constant('set-health-group'), group, room }),
+);
+
 export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deviceCommands(key) },
   { weight: 16, arbitrary: personCommands(nick, who, room, text) },
@@ -140,6 +154,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('set-heartbeat'), nick, seconds: fc.constantFrom(0, 10) }),
     ),
   },
+  { weight: 4, arbitrary: pagingCommands },
   { weight: 4, arbitrary: fc.record({ type: fc.constant('join' as const), room }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('edit' as const), room, index: fc.nat(3), text }) },
   { weight: 2, arbitrary: fc.record({ type: fc.constant('delete' as const), room, index: fc.nat(3) }) },
