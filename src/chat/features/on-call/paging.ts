@@ -43,7 +43,15 @@ import { isMailMethod } from '../notifications/push';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { gapOf, levelsOf, workingContactMethods } from './coverage';
 import { duePage, openEscalations, review } from './escalation';
-import { acknowledgeCard, dueAlerts, handleDueAlerts, refuseResponder, reviewAlerts, snoozeCard } from './responses';
+import {
+  acknowledgeCard,
+  dueAlerts,
+  handleDueAlerts,
+  hasLeft,
+  refuseResponder,
+  reviewAlerts,
+  snoozeCard,
+} from './responses';
 
 const SINCE = { since: VERSION_0_6 };
 const SnoozeMinutes = countTo(MAX_SNOOZE_MINUTES);
@@ -306,9 +314,11 @@ function rowOf(state: ChatState, { author, group, severity }: { author: number; 
 
 // ---- Timed work ---------------------------------------------------------------------------------------------------
 
+/** Returns the webhooks whose maintenance window is over, or was opened by somebody who has since lost access. */
 function endedWindows(state: ChatState, { time }: Now): readonly number[] {
   const snoozed = state.table(PagingSettings).find('snoozed', 1);
-  const ended = snoozed.filter(({ snooze }) => (snooze?.until ?? 0) <= toPagingTime(state, time));
+  const now = toPagingTime(state, time);
+  const ended = snoozed.filter(({ snooze }) => snooze && (snooze.until <= now || hasLeft(state, snooze.person)));
   return ended.map(({ author }) => author).sort((a, b) => a - b);
 }
 

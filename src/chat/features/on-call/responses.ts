@@ -146,7 +146,10 @@ export function dueAlerts(state: ChatState, { time }: Now): readonly TrackedAler
   return [...new Set(due)].sort((a, b) => (TrackedAlerts.key(a) < TrackedAlerts.key(b) ? -1 : 1));
 }
 
-const hasLeft = (state: ChatState, person: number) => !state.personNumbered(person) || isLockedOut(state, person);
+/** Whether the person with this numeric ID has lost access, so that their acknowledgements and snoozes end. */
+export function hasLeft(state: ChatState, person: number): boolean {
+  return !state.personNumbered(person) || isLockedOut(state, person);
+}
 
 /** Ends the snoozes that are over, forgets the alerts that have not returned, and reminds owners of what still fires. */
 export function handleDueAlerts(application: Application): void {
