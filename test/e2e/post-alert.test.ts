@@ -60,8 +60,10 @@ test('synod post --alert --wait exits with 0 once the alert is resolved; --urgen
   expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
   await send({ type: 'resolve-alert', room: 'lobby', index });
   expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
-  await fire();
-  expect(await fire('--urgent')).toMatchObject({ status: 67, stderr: expect.stringContaining('already firing') });
+  // This needs another alert, because one that returns within 30 minutes continues its escalation.
+  const fireOther = (...flags: string[]) => run(['post', '--alert', 'web', '@ann web is down', ...flags], token);
+  await fireOther();
+  expect(await fireOther('--urgent')).toMatchObject({ status: 67, stderr: expect.stringContaining('already firing') });
 });
 
 test('webhook set changes only the settings that its options name', async () => {

@@ -14,6 +14,7 @@ import { closeAll, closedLater, testWith } from '../support/harness/programs';
 import { openSession } from '../support/harness/session';
 import { until } from '../support/harness/until';
 import { personKey } from '../support/people';
+import { alert } from '../unit/chat/monitor';
 import { subscribing } from '../unit/chat/subscribing';
 import { certificate, Phone, pushService } from '../unit/gateway/push/service';
 import { installRelease } from './releases/program';
@@ -22,6 +23,7 @@ const URGENT: Command = { type: 'say', room: 'lobby', text: '@oncall wake up', k
 const MENTION: Command = { ...URGENT, text: '@oncall no hurry', kind: 'message' };
 /** A command that the previous release cannot decode. */
 const NEW_COMMAND: Command = { type: 'recover-since', nick: 'nobody', code: '0'.repeat(32), since: 0 };
+const urgentAlert = (key: string) => alert({ key }, { card: { title: `${key} is down, @sleeper` }, urgent: true });
 
 afterEach(closeAll);
 
@@ -62,6 +64,7 @@ testWith(
     cluster.startAll();
     await cluster.untilServing();
     const [load, { admin, sleeper, pushed }] = await Promise.all([Load.start(cluster, 1), startOnCall(cluster)]);
+    const isPushed = (key: string) => pushed.join().includes(`${key} is down`);
     const expectNewCommandRefused = async () =>
       expect(
         await Promise.all([admin.post(NEW_COMMAND), admin.post({ ...MENTION, text: 'still here' })]),
@@ -93,6 +96,9 @@ testWith(
     await restart(2, release.bin);
     await restart(3, next);
     expect(await version()).toBe(release.protocol);
+    // This alert begins to page under the rules of the previous release.
+    await admin.post(urgentAlert('disk'));
+    await until('the first alert is pushed', () => isPushed('disk'));
     await restart(2, next);
     for (const id of cluster.serverIds)
       await cluster.until(() => formatOf(id) === release.format + 1, `a new format at ${id}`);
@@ -111,6 +117,16 @@ testWith(
     expect(await sleeper.post({ type: 'acknowledge', room: 'lobby', index: shown[1]?.index ?? 0 })).toMatchObject({
       type: 'ack',
     });
+
+    // The previous release pushes the pages of the new rules, and shows a snooze as an acknowledgement.
+    await admin.post(urgentAlert('database'));
+    await until('the second alert is pushed', () => isPushed('database'));
+    const index = Number((await admin.query('alerts', { room: 'lobby', key: 'disk' }))?.[0]?.index);
+    expect(await sleeper.post({ type: 'snooze', room: 'lobby', index, minutes: 60 })).toMatchObject({ type: 'ack' });
+    await poster.until(
+      (event) => 'state' in event && event.state === 'acknowledged' && 'target' in event && event.target === index,
+      'the snooze',
+    );
 
     await cluster.signal('balancer', 'SIGTERM');
     cluster.startBalancer();
