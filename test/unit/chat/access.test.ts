@@ -389,13 +389,13 @@ const ALERT_CARD = {
 };
 /** The rows of an alert on that card, which has not paged anybody. */
 const PAGING_CARD = {
-  ...{ author: 0, cardKey: 'key', index: 1, unowned: 1, severity: 'critical' },
+  ...{ author: 0, cardKey: 'key', index: 1, unowned: 1, severity: 'critical' as const },
   ...{ waitingSince: 0, isFollowUp: false, shown: '' },
-} as const;
+};
 const TRACKED_ALERT = {
-  ...{ author: 0, key: 'key', index: 1, severity: 'critical' },
+  ...{ author: 0, key: 'key', index: 1, severity: 'critical' as const },
   ...{ isFiring: true, raised: { revision: 1, at: 0 } },
-} as const;
+};
 /** Lets the webhook page a group whose members are in its room. */
 const ROUTE = { type: 'set-alert-group', nick: 'webhook', group: 'night', severity: 'error' } as const;
 const HEARTBEAT = {
