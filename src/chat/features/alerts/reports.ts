@@ -446,8 +446,19 @@ function postNewCard(
 }
 
 /** Resolves all alerts of a card because a person said so, without waiting for the monitor. */
-export function resolveByHand(application: Application, card: AlertCard, { key, nick }: Person): void {
+export function resolveByHand(application: Application, card: AlertCard, person: Person): void {
   const { state, time, monotonicTime, work } = application;
+  const { key, nick } = person;
+  // The other copies of one of Synod's own alerts stay open. They count as acknowledged, or they would page in its place.
+  if (card.author === 0)
+    own(
+      application,
+      person,
+      state
+        .table(TrackedAlerts)
+        .ofMessage(card)
+        .filter(({ owner }) => !owner),
+    );
   const alerts = state.table(Alerts);
   const firing = alerts.find('firing', messageKey(card));
   work.chargeScan(key, firing.length);

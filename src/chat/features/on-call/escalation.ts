@@ -83,7 +83,9 @@ function audienceOf(state: ChatState, cards: readonly PagingCard[], elapsedMs: n
   const levels = [own, ...others].flatMap(dueIn);
 
   const needsAdmins = isTrusted && !own.some(reachesSomebody);
-  const admins = needsAdmins ? [...state.admins].sort().map((one) => state.people.get(one) as Person) : [];
+  // For Synod's own alerts, the admins are paged with their own copies instead.
+  const admins =
+    needsAdmins && author > 0 ? [...state.admins].sort().map((one) => state.people.get(one) as Person) : [];
   const inTheirPlace = admins.map((one) => recipientIn(state, one, room, true));
   const named = mentioned?.people.flatMap((one) => state.personNumbered(one) ?? []) ?? [];
   const numbersOf = (recipients: readonly Recipient[], mayIgnore: boolean) =>

@@ -44,6 +44,14 @@ function stillCovers(state: ChatState, owner: Owner, { author, key, severity }: 
   return isAtLeast(owner.severity, severity) && now < (owner.snoozedUntil ?? owner.at + expiryMs);
 }
 
+/** Synod's own alerts have a copy for each admin. A further copy, such as a new admin's, has the same owner as the others. */
+function ownershipOfCopy(state: ChatState, alert: Reported, now: number): Partial<TrackedAlert> {
+  const copies = alert.author === 0 ? state.table(TrackedAlerts).find('author', 0) : [];
+  const owned = copies.filter(({ key, owner }) => key === alert.key && owner && stillCovers(state, owner, alert, now));
+  const [copy] = owned.sort((a, b) => (a.room < b.room ? -1 : 1));
+  return copy ? { owner: copy.owner, dueAt: ownerDueAt(copy.owner, now) } : {};
+}
+
 /** Records that an alert is reported as firing. @returns whether its card must be refreshed */
 export function onFiring({ state, time }: Application, alert: Reported): boolean {
   const { author, room, key, index, severity } = alert;
@@ -55,7 +63,8 @@ export function onFiring({ state, time }: Application, alert: Reported): boolean
   const isSame = known?.owner
     ? stillCovers(state, known.owner, alert, now)
     : known?.index === index && isAtLeast(known.severity, severity);
-  if (!known || !isSame) tracked.put(row);
+  if (!known) tracked.put({ ...row, ...ownershipOfCopy(state, alert, now) });
+  else if (!isSame) tracked.put(row);
   else if (known.isFiring && known.severity === severity) return false;
   else tracked.put({ ...row, raised: known.raised, owner: known.owner, dueAt: ownerDueAt(known.owner, now) });
   return true;
