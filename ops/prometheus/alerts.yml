@@ -1,5 +1,5 @@
 # Alerting rules for Synod. Each Prometheus job is one cluster.
-# A critical alert means that people cannot chat, or that messages are at risk. A warning can wait until the morning.
+# A critical alert means that people cannot chat, or that messages or pages are at risk. A warning can wait until the morning.
 groups:
   - name: synod
     rules:
@@ -32,6 +32,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }}: the check of {{ $labels.name }} fails. synod status says why, and what to do."
+
+      # Synod pages its admins for this too, but they may be as unreachable as those on call.
+      - alert: SynodPagesReachNobody
+        expr: min by (job, name) (synod_check{subject="paging"}) == 2
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }}: {{ $labels.name }} would wake nobody on call. synod status says why, and what to do."
 
       - alert: SynodProcessDown
         expr: up{job=~"synod.*"} == 0

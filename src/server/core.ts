@@ -57,6 +57,7 @@ import { PushRequests } from './push/push-requests';
 import { SenderWatch } from './push/sender-watch';
 import { AgreementTimer } from './reports/agreement-timer';
 import { answerBackup, type BackupRequest } from './reports/backup-requests';
+import { type PagingHealth, PagingHealthCache } from './reports/paging-health';
 import { ownState, serverSummaries } from './reports/server-summaries';
 import { Indexer } from './search/indexer';
 import { AssignedClients, assignmentOf } from './state/assigned';
@@ -111,6 +112,7 @@ export class ServerCore {
   private readonly housekeeping: Housekeeping;
   private readonly leases: Leases;
   private readonly senderWatch: SenderWatch;
+  private readonly pagingHealthCache = new PagingHealthCache();
   readonly balancers: Balancers;
   private readonly logs: PeerLogs;
   private readonly bootstrap: Bootstrap;
@@ -537,6 +539,11 @@ export class ServerCore {
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };
+  }
+
+  /** This is not part of `figures`, which anybody can cause to be collected with a request to `/readyz`. */
+  pagingHealth(): PagingHealth | undefined {
+    return this.pagingHealthCache.read(this.context.chat, this.nowMs(), this.logClock.now.monotonicTime);
   }
 
   private newRateLimiter(): RateLimiter {

@@ -36,6 +36,7 @@ import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import { MAX_REQUEST_ID, NO_ANSWER, PeerRequests } from './peers/peer-requests';
 import { isBackupMessage } from './reports/backup-requests';
+import type { PagingHealth } from './reports/paging-health';
 import { HostCheck, type HostReport, isToolMessage } from './reports/tool-requests';
 import { assignmentOf } from './state/assigned';
 import type { ServerEffect } from './state/context';
@@ -80,6 +81,8 @@ export interface RunningServer {
   readonly failed: Promise<ExitError>;
   hasEnded(): boolean;
   figures(): ServerFigures;
+  /** Undefined until all servers are upgraded to 0.6. */
+  pagingHealth(): PagingHealth | undefined;
   /** Proposes an entry once; it may be lost. */
   propose(entry: Entry): void;
   /** Applies a changed server list: connects to new peers and disconnects from removed ones. Stops this server if it is not listed. */
@@ -197,6 +200,10 @@ class ServerProcess implements RunningServer {
     const figures = this.core.figures();
     const balancers = config.balancers.filter((_, at) => this.core.balancers.answers(at)).map(({ id }) => id);
     return { ...figures, status: { ...figures.status, balancers, ...measured?.() } };
+  }
+
+  pagingHealth(): PagingHealth | undefined {
+    return this.core.pagingHealth();
   }
 
   setServers(servers: readonly ServerConfig[]): void {
@@ -445,6 +452,8 @@ class ServerProcess implements RunningServer {
         const { incidents, backups } = this.core.figures();
         return { type: 'HealthReply', incidents, backups };
       }
+      case 'CoverageRequest':
+        return { type: 'CoverageReply', gaps: this.pagingHealth()?.gaps ?? [] };
       case 'RescueRequest':
         this.perform(this.core.proposeRescue(request.rescue));
         return { type: 'RescueReply', ...this.core.rescueReport(request.rescue) };

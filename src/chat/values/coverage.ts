@@ -1,6 +1,6 @@
 /** The terms of coverage: whom a webhook would page now, and why not the others (ADR 100). */
 
-import { flag, type Of, oneOf, text, type ValuesOf } from '../../lib/schema';
+import { count, flag, type Of, oneOf, record, text } from '../../lib/schema';
 
 export const PagingObstacle = oneOf(['not-joined', 'locked-out', 'outside', 'no-device', 'declined']);
 export type PagingObstacle = Of<typeof PagingObstacle>;
@@ -15,8 +15,8 @@ export const OBSTACLES: Readonly<Record<PagingObstacle, string>> = {
 };
 
 /**
- * A reason why the next alert of the webhook `sender` would not wake those on call. It is a problem if the alert would be
+ * A reason why the next alert of the webhook `author` would not wake those on call. It is a problem if the alert would be
  * refused or reach none of the groups, and otherwise a warning.
  */
-export const COVERAGE_GAP = { sender: text, text, advice: text, isProblem: flag };
-export type CoverageGap = ValuesOf<typeof COVERAGE_GAP>;
+export const CoverageGap = record({ author: count, text, advice: text, isProblem: flag });
+export type CoverageGap = Of<typeof CoverageGap>;

@@ -1,5 +1,6 @@
 /** Sends requests from a command directly to a running server. */
 import type { BackupReport } from '../../chat/values/backup-report';
+import { VERSION_0_6 } from '../../chat/values/cluster';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { systemClock } from '../../lib/machine';
 import type { Requester, Transport } from '../../protocol/transport/transport';
@@ -102,6 +103,17 @@ export async function requestFrom<Type extends PeerMessage['type']>(
 export async function requestMembers(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
   const replies = await requestFrom(config, transport, ids, { type: 'MembersRequest' }, 'MembersReply');
   return replies.map(({ report }) => report);
+}
+
+/**
+ * Returns the gaps in the coverage as the first of these servers sees them; undefined if it does not answer, or if the
+ * cluster is not upgraded yet. The version is asked first, because a server of 0.5.0 would log the request as malformed.
+ */
+export async function requestGaps(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
+  const members = await requestMembers(config, ids.slice(0, 1), transport);
+  const upgraded = members.filter(({ version }) => version >= VERSION_0_6).map(({ id }) => id);
+  const [reply] = await requestFrom(config, transport, upgraded, { type: 'CoverageRequest' }, 'CoverageReply');
+  return reply?.gaps;
 }
 
 /**

@@ -30,6 +30,7 @@ import {
   ANSWER_TIMEOUT_MS,
   type Connecting,
   requestFrom,
+  requestGaps,
   requestHealth,
   requestMembers,
 } from '../common/server-requests';
@@ -114,7 +115,7 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** Like `fetchReport`, but also fetches the disk events and the results of backups. */
+/** Like `fetchReport`, but also fetches the disk events, the results of backups and the gaps in the coverage. */
 export async function fetchFullReport(
   config: ClusterConfig,
   transport: Connecting,
@@ -126,7 +127,8 @@ export async function fetchFullReport(
     .map(({ id }) => id);
   const replies = await requestHealth(config, answered, transport);
   const byId = new Map(replies.flatMap((reply) => reply.incidents.map((one) => [one.id, one])));
-  return { ...report, incidents: replies.length > 0 ? [...byId.values()] : undefined, backups: replies[0]?.backups };
+  const incidents = replies.length > 0 ? [...byId.values()] : undefined;
+  return { ...report, incidents, backups: replies[0]?.backups, gaps: await requestGaps(config, answered, transport) };
 }
 
 /** The IDs of the voting servers. The servers are asked only if the membership has ever changed. */

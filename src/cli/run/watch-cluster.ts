@@ -1,6 +1,6 @@
 /**
  * Runs the health checks periodically in each server, on the same data as `synod status`. The leader notifies the
- * admins of the checks that fail.
+ * admins of the checks that fail, and pages them for the problems that last.
  */
 import { healthFacts } from '../../client/text/cluster';
 import type { ClusterConfig } from '../../config/schema';
@@ -49,7 +49,8 @@ export class ClusterWatch {
   private async run(config: ClusterConfig, server: RunningServer, transport: Connecting): Promise<void> {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
     const { healthNotices, admins, status, incidents, backups } = server.figures();
-    this.checks = checksOf({ ...report, incidents, backups }, config, systemClock.wallMs());
+    const paging = server.pagingHealth();
+    this.checks = checksOf({ ...report, incidents, backups, gaps: paging?.gaps }, config, systemClock.wallMs());
     // Ignore the results while there is no leader: nothing can be committed, and this server may be the one that is cut
     // off.
     if (report.leader === 0) return;
@@ -57,12 +58,12 @@ export class ClusterWatch {
     const isNew = !status.backup?.round && (status.backup?.ageMs ?? 0) < SETUP_MS;
     // Do not announce disk events here, because recording them in the log already does. Give a new cluster time to set up its backup.
     const announced = this.checks.filter(({ subject, name }) => subject !== 'data' && !(isNew && name === 'backup'));
-    const due = this.announcer.onChecks(announced, healthNotices, health);
+    const due = this.announcer.onChecks(announced, healthNotices, health, systemClock.monotonicMs(), paging);
     if (report.leader !== this.id) return;
     if (!status.backup) server.propose({ type: 'backed-up', round: 0 });
     // Hold back health notices until there is an admin to receive them.
     for (const entry of admins > 0 ? due : []) {
-      this.log.warn(`telling the admins: ${entry.text}`);
+      this.log.warn(`${entry.urgent ? 'still failing' : 'telling the admins'}: ${entry.text}`);
       server.propose(entry);
     }
   }

@@ -6,6 +6,7 @@
 import { Rescue } from '../../chat/features/accounts/people';
 import { BackupHealth, BackupReport, MAX_BACKUP_SUBJECTS } from '../../chat/values/backup-report';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
+import { CoverageGap } from '../../chat/values/coverage';
 import { DiskEvent } from '../../chat/values/disk-events';
 import { Tip } from '../../chat/values/epochs';
 import { LogId } from '../../chat/values/log-id';
@@ -113,6 +114,11 @@ const HealthReply = typed('HealthReply', {
   incidents: listOf(DiskEvent),
   backups: listOf(BackupHealth, MAX_BACKUP_SUBJECTS),
 });
+
+/** Asks which webhooks' pages would not reach those on call. Requires protocol version 21. */
+const CoverageRequest = typed('CoverageRequest', {});
+
+const CoverageReply = typed('CoverageReply', { gaps: listOf(CoverageGap) });
 
 /** A digest of the sender's chat state, sent to all servers every second. After the same rounds all of them must have the same state. */
 const StateDigest = typed('StateDigest', {
@@ -306,6 +312,8 @@ export const PeerMessage = union(
   ProbeLinks,
   RoundTripsRequest,
   RoundTripsReply,
+  CoverageRequest,
+  CoverageReply,
 );
 
 export const PeerEnvelope = record({

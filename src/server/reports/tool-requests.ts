@@ -19,6 +19,8 @@ const TOOL_MESSAGES = [
   'HealthReply',
   'RoundTripsRequest',
   'RoundTripsReply',
+  'CoverageRequest',
+  'CoverageReply',
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */

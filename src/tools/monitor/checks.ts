@@ -3,6 +3,7 @@
  * metrics and the admins' health notices all use this one list, so that they cannot disagree.
  */
 import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../chat/values/backup-report';
+import type { CoverageGap } from '../../chat/values/coverage';
 import { adviceOn, DISK_EVENT_KINDS, type DiskEvent } from '../../chat/values/disk-events';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
 import {
@@ -56,10 +57,12 @@ export interface ClusterReport {
   readonly incidents?: readonly DiskEvent[] | undefined;
   /** The latest results of the backups. Undefined if no server has answered. */
   readonly backups?: readonly BackupHealth[] | undefined;
+  /** The webhooks whose pages would not reach those on call. Undefined if no server has answered, or one runs 0.5.0. */
+  readonly gaps?: readonly CoverageGap[] | undefined;
 }
 
 export interface Check extends Finding {
-  readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'data' | 'tls' | 'backup';
+  readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'data' | 'tls' | 'backup' | 'paging';
   /** The check's name, which is unique and does not depend on the result. */
   readonly name: string;
   /** The host of the checked process, if that is a voting server, a balancer or a gateway. */
@@ -81,6 +84,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
     ...ofDiskEvents(report),
     ...ofCertificates(probes, config, nowMs),
     ...ofBackups(report, config),
+    ...ofPaging(report),
   ];
 }
 
@@ -360,4 +364,17 @@ function ofRestoreTest(subject: string, health: BackupHealth | undefined): Verdi
   const last = ageMs === undefined ? 'has not succeeded yet' : `last succeeded ${formatDuration(ageMs)} ago`;
   const text = `synod backup --check of ${subject} ${last}`;
   return health?.problem ? warning(`${text}, and its last run failed`, health.problem) : ok(text);
+}
+
+// ---- Paging ---------------------------------------------------------------------------------------------------------
+
+/** A check's name has its webhook's numeric ID, because the name becomes a label of the metrics, which contain no usernames. */
+function ofPaging({ gaps }: ClusterReport): readonly Check[] {
+  if (!gaps) return [];
+  if (gaps.length === 0) return [{ subject: 'paging', name: 'paging', ...ok('no webhook has a gap in its coverage') }];
+  return gaps.map(({ author, text, advice, isProblem }) => ({
+    subject: 'paging',
+    name: author === 0 ? "paging for Synod's problems" : `paging for webhook ${author}`,
+    ...(isProblem ? problem : warning)(text, advice),
+  }));
 }

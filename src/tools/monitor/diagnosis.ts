@@ -74,6 +74,7 @@ export function diagnose(examination: Examination): readonly Finding[] {
     backup: about('backup'),
     redundancy: ofRedundancy(examination),
     'sign-in': signIn ?? [],
+    paging: about('paging'),
     channels: examination.notifications ?? [],
   };
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ ...one, subject })));

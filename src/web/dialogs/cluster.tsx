@@ -58,7 +58,7 @@ export function Servers() {
       <DialogHeader {...summary} />
       <Group hint="Whoever runs the servers makes backups, with the command “synod backup”.">
         {!hasBackup && <Entry picture={<Tile icon="alert" health="degraded" />} title="No backup has been made yet" />}
-        {notices.length === 0 && <p class="nothing">No health notices about hosts, disks or certificates.</p>}
+        {notices.length === 0 && <p class="nothing">No health notices about hosts, disks, certificates or paging.</p>}
         {notices.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />
         ))}

@@ -5,6 +5,7 @@ import type { Now } from '../../rules/feature';
 import { adminConversations, tellAdmins } from '../../rules/notices';
 import { pagingRoomsOf, senderName } from '../../rules/paging-rights';
 import { AlertCards, Alerts } from '../../state/alerts';
+import { TrackedAlerts } from '../../state/paging';
 import type { ChatState } from '../../state/state';
 import { type AlertReport, alertKey } from '../../values/alerts';
 import { maxCardBytes } from '../../values/cards';
@@ -36,6 +37,16 @@ export function alertAdmins(application: Application, sent: AlertReport, text: s
     // An urgent report of a card that is unchanged only repeats what the admins have been told.
     if (cardNow() === before && !sent.urgent && isConversation(room)) tellAdmins(application, text, [room]);
   }
+}
+
+/**
+ * Returns the keys of Synod's own alerts that were reported as urgent. An alert that an admin has resolved by hand stays
+ * among them for as long as the controller remembers it, so that the leader does not raise it again at once.
+ */
+export function reportedProblems(state: ChatState): ReadonlySet<string> {
+  const tracked = state.table(TrackedAlerts).find('author', 0);
+  const isClosed = (key: string) => state.table(Alerts).get(key)?.state === 'closed';
+  return new Set(tracked.filter((one) => one.isFiring || isClosed(TrackedAlerts.key(one))).map(({ key }) => key));
 }
 
 /** The start of the key of an alert about a card that reaches nobody. The card's author and index follow. */

@@ -105,7 +105,7 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   const isTrusted = trustedGroupOf(state, author) !== undefined;
   // An untrusted webhook causes only warnings. Otherwise its owner could page the admins by breaking it.
   const gap = (text: string, advice: string, isProblem = false) => {
-    return { sender, text, advice, isProblem: isProblem && isTrusted };
+    return { author, text, advice, isProblem: isProblem && isTrusted };
   };
   const why = whyUnableToReport(state, author);
   if (why)

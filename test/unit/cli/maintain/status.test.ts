@@ -1,8 +1,11 @@
 import path from 'node:path';
+import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
+import { requestGaps } from '../../../../src/cli/common/server-requests';
 import { fetchReport, showReport } from '../../../../src/cli/maintain/status';
 import { loadConfig } from '../../../../src/config/load';
 import type { Dealer, Frames, Requester, Transport } from '../../../../src/protocol/transport/transport';
 import { type BalancerInfo, encodeToClient } from '../../../../src/protocol/wire/frames';
+import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
 import { checked, report as reportOf, server, withAll, withThird } from '../../tools/monitor/reports';
 
 const ofTwo = loadConfig(path.resolve(__dirname, '../../../../config/cluster-3.json'));
@@ -61,3 +64,37 @@ test('an empty server is shown as recovering if it is a member of a cluster that
     ['new', expect.stringContaining('is not a member')],
   ]);
 });
+
+test.each([
+  [VERSION_0_5, undefined, ['MembersRequest']],
+  [VERSION_0_6, [], ['MembersRequest', 'CoverageRequest']],
+])(
+  'a server is asked for the gaps in the coverage only if it knows that request (version %i)',
+  async (version, gaps, expected) => {
+    const codec = createPeerCodec(config.cluster);
+    const lists = { members: [], used: [], connected: [] };
+    const report = {
+      id: 1,
+      speaks: version,
+      version,
+      logId: '',
+      generation: 0,
+      committed: 0,
+      votes: true,
+      leads: true,
+      ...lists,
+    };
+    const asked: string[] = [];
+    const sendRequest: Requester['sendRequest'] = async (payload) => {
+      const request = codec.decodePeer(payload) as PeerEnvelope;
+      asked.push(request.message.type);
+      const isAboutMembers = request.message.type === 'MembersRequest';
+      const message: PeerEnvelope['message'] = isAboutMembers
+        ? { type: 'MembersReply', report }
+        : { type: 'CoverageReply', gaps: [] };
+      return codec.encodePeer({ ...request, from: 1, message });
+    };
+    const transport = { connectRequester: () => ({ sendRequest, close: () => {} }) } as unknown as Transport;
+    expect([await requestGaps(config, [1, 2, 3], transport), asked]).toEqual([gaps, expected]);
+  },
+);

@@ -18,6 +18,7 @@ test('the leader starts tracking the age of backups, and sends the admin exactly
   const server = {
     hasEnded: () => false,
     figures: () => harness.core.figures(),
+    pagingHealth: () => harness.core.pagingHealth(),
     propose: (entry: Entry) => {
       proposed.push('announced' in entry ? `${entry.type} ${entry.text}` : entry.type);
       harness.perform(harness.core.proposeEntry(entry));

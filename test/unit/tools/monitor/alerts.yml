@@ -139,3 +139,16 @@ tests:
         exp_alerts:
           - exp_labels: { job: synod, subject: servers, name: server 3, severity: warning }
             exp_annotations: { summary: "synod: the check of server 3 fails. synod status says why, and what to do." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 7"}', values: 2x30 }
+      - { series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 8"}', values: 1x30 }
+      - { series: 'synod_check{job="synod", instance="a", subject="servers", name="server 3"}', values: 2x30 }
+    alert_rule_test:
+      - { alertname: SynodPagesReachNobody, eval_time: 14m }
+      - alertname: SynodPagesReachNobody
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { job: synod, name: paging for webhook 7, severity: critical }
+            exp_annotations: { summary: "synod: paging for webhook 7 would wake nobody on call. synod status says why, and what to do." }

@@ -1,14 +1,17 @@
 import { HealthNotices } from '../../../../src/chat/features/alerts/health-notices';
-import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { randomInt, seededRandom } from '../../../../src/lib/prng';
+import { PagingHealthCache } from '../../../../src/server/reports/paging-health';
 import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
 import type { ClusterReport } from '../../../../src/tools/monitor/checks';
-import { ALICE, World } from '../../chat/world';
+import { pagesIn, withTwoAdmins } from '../../chat/own-problems';
+import { ALICE, sweepDue, World } from '../../chat/world';
 import {
   checked,
   DAY_MS,
   expiringIn,
   GIB,
+  IDS,
   report,
   server,
   WITHOUT_GATEWAY_3,
@@ -21,15 +24,22 @@ const MINUTE_MS = 60_000;
 const WELL = report();
 const withFree = (gib: number) => withThird({ disk: { freeBytes: gib * GIB, sizeBytes: 100 * GIB } });
 
+function withOneAdmin(version?: number): World {
+  const world = new World({ textBytes: 1000 }, version).governedBy(ALICE);
+  world.open(ALICE, 'alice');
+  return world;
+}
+
 /** A leader's announcer of health notices, together with the chat that applies its log entries. */
 class Watch {
-  readonly world: World;
   announcer = new Announcer();
+  /** The times of the urgent reports that the announcer has made, in minutes. */
+  readonly urgentAt: number[] = [];
+  /** Whether the log loses the announcer's entries. */
+  isLosing = false;
+  private readonly paging = new PagingHealthCache();
 
-  constructor(version?: number) {
-    this.world = new World({ textBytes: 1000 }, version).governedBy(ALICE);
-    this.world.open(ALICE, 'alice');
-  }
+  constructor(readonly world = withOneAdmin()) {}
 
   /** The texts of the messages that the admin has got. */
   get messages(): readonly string[] {
@@ -42,13 +52,33 @@ class Watch {
     const checks = checked(found);
     const before = this.messages.length;
     for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
-      const due = this.announcer.onChecks(checks, world.state.table(HealthNotices).rows(), '2 of 3 servers are up');
+      const { state, timeMs } = world;
+      const paging = this.paging.read(state, timeMs, timeMs);
+      const due = this.announcer.onChecks(
+        checks,
+        state.table(HealthNotices).rows(),
+        '2 of 3 servers are up',
+        timeMs,
+        paging,
+      );
+      if (due.some(({ urgent }) => urgent)) this.urgentAt.push(Math.floor(timeMs / MINUTE_MS));
       const entries = due.map((one) =>
         world.state.isEnabled(VERSION_0_5) ? one : ({ ...one, type: 'announce' } as const),
       );
-      if (due.length > 0) world.apply(...entries);
+      if (due.length > 0 && !this.isLosing) world.apply(...entries);
     }
     return this.messages.slice(before);
+  }
+
+  /** Like `during`, but also runs the chat's timed work, and returns who is paged meanwhile. */
+  pagedDuring(minutes: number, found: ClusterReport): readonly string[] {
+    const { world } = this;
+    const before = world.history.length;
+    for (let left = minutes; left > 0; left -= 1) {
+      this.during(MINUTE_MS, found);
+      if (sweepDue(world.state, world.timeMs)) world.sweep(0);
+    }
+    return [...new Set(pagesIn(world, { events: world.history.slice(before) }))];
   }
 }
 
@@ -79,7 +109,7 @@ test('a dead host causes one health notice for all its processes within two minu
 });
 
 test('a health notice raised while a server still ran 0.4.0 is a plain message instead of an alert card, and so is its resolution after the upgrade', () => {
-  const watch = new Watch(VERSION_0_5 - 1);
+  const watch = new Watch(withOneAdmin(VERSION_0_5 - 1));
   expect(watch.during(2 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([
     'Health notice: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
   ]);
@@ -158,4 +188,136 @@ test('a restart soon after an outage was resolved causes no second health notice
   const watch = new Watch();
   expect([...watch.during(2 * MINUTE_MS, WITHOUT_NODE_3), ...watch.during(MINUTE_MS, WELL)]).toHaveLength(2);
   expect(watch.during(CHECK_MS, WITHOUT_NODE_3)).toEqual([]);
+});
+
+const GAP = { author: 7, text: 'the pages of monitor reach nobody', advice: 'put somebody on call', isProblem: true };
+
+test('each gap in the coverage has a health notice of its own, which is resolved while a host or another webhook still fails', () => {
+  const watch = new Watch();
+  const other = { ...GAP, author: 8, text: 'the pages of nagios reach nobody', isProblem: false };
+  expect(watch.during(2 * MINUTE_MS, report({ gaps: [GAP, other] }))).toEqual([
+    '[FIRING, critical] the pages of monitor reach nobody\nWhat to do: put somebody on call.',
+    '[FIRING, warning] the pages of nagios reach nobody\nWhat to do: put somebody on call.',
+  ]);
+  expect(watch.during(MINUTE_MS, { ...WITHOUT_NODE_3, gaps: [other] })).toEqual([
+    expect.stringMatching(/^\[RESOLVED.* the pages of monitor reach nobody/),
+  ]);
+});
+
+describe('paging for a problem', () => {
+  const ADMINS = ['alice', 'bob'];
+  const watching = (version?: number) => new Watch(withTwoAdmins(version));
+
+  test.each<[string, ClusterReport]>([
+    ['one of three hosts is down, so that one more failure would stop posting', WITHOUT_NODE_3],
+    ['a disk has less than 1 GB free', withFree(0.5)],
+    ["a webhook's pages reach nobody", report({ gaps: [GAP] })],
+  ])('the admins are paged after 15 minutes when %s, and no longer once that is over', (_, found) => {
+    const watch = watching();
+    expect([watch.pagedDuring(15, found), watch.pagedDuring(1, found)]).toEqual([[], ADMINS]);
+    expect(watch.pagedDuring(60, WELL)).toEqual([]);
+  });
+
+  test('a warning never pages, and the 15 minutes begin when it becomes a problem', () => {
+    const watch = watching();
+    expect([...watch.pagedDuring(60, withFree(5)), ...watch.pagedDuring(15, withFree(0.5))]).toEqual([]);
+    expect(watch.pagedDuring(1, withFree(0.5))).toEqual(ADMINS);
+  });
+
+  test('the 15 minutes are measured by the clock, however seldom the checks could run', () => {
+    const watch = watching();
+    watch.pagedDuring(2, WITHOUT_NODE_3);
+    watch.world.timeMs += 13 * MINUTE_MS;
+    expect(watch.pagedDuring(1, WITHOUT_NODE_3)).toEqual(ADMINS);
+  });
+
+  test('the report is repeated hourly without a message or a recurrence, so that an acknowledgement expires', () => {
+    const watch = watching();
+    watch.pagedDuring(16, WITHOUT_NODE_3);
+    watch.world.does(ALICE, { type: 'acknowledge', room: '@_synod', index: 1 });
+    expect([watch.pagedDuring(299, WITHOUT_NODE_3), watch.pagedDuring(1, WITHOUT_NODE_3)]).toEqual([[], ADMINS]);
+    expect(watch.urgentAt).toEqual([15, 75, 135, 195, 255, 315]);
+    expect(watch.messages).toHaveLength(ADMINS.length);
+    expect(watch.world.state.table(HealthNotices).rows()).toMatchObject([
+      { incidents: 1, text: expect.stringContaining('https://node3/ does not answer') },
+    ]);
+  });
+
+  test('a report that the log has lost is made again at once', () => {
+    const watch = watching();
+    watch.pagedDuring(15, WITHOUT_NODE_3);
+    watch.isLosing = true;
+    expect(watch.pagedDuring(1, WITHOUT_NODE_3)).toEqual([]);
+    watch.isLosing = false;
+    expect(watch.pagedDuring(1, WITHOUT_NODE_3)).toEqual(ADMINS);
+  });
+
+  test('a problem that an admin has resolved by hand pages again, but not at once', () => {
+    const watch = new Watch();
+    watch.pagedDuring(16, WITHOUT_NODE_3);
+    watch.world.does(ALICE, { type: 'resolve-alert', room: '@_synod', index: 1 });
+    expect([watch.pagedDuring(29, WITHOUT_NODE_3), watch.pagedDuring(31, WITHOUT_NODE_3)]).toEqual([[], ['alice']]);
+  });
+
+  test.each([
+    [1, 1, 16],
+    [2, 2, 16],
+    [10, 6, 49],
+  ])('a host that is down for %i minutes and up for %i in turns pages within %i minutes', (down, up, minutes) => {
+    const watch = watching();
+    while (watch.world.timeMs <= minutes * MINUTE_MS) {
+      watch.pagedDuring(down, WITHOUT_NODE_3);
+      watch.pagedDuring(up, WELL);
+    }
+    expect(watch.urgentAt[0]).toBeLessThanOrEqual(minutes);
+  });
+
+  test('a rolling upgrade in which each host is down for ten minutes pages nobody, and neither does a reboot soon after it', () => {
+    const watch = watching();
+    const without = (down: number) =>
+      report({ servers: IDS.map((id) => (id === down ? { id, state: 'unreachable' } : server(id))) });
+    const pages = IDS.flatMap((id) => watch.pagedDuring(10, without(id)));
+    expect([...pages, ...watch.pagedDuring(6, WELL), ...watch.pagedDuring(5, without(3))]).toEqual([]);
+  });
+
+  /** Creates a chat in which the notice about a host stays open for an hour, because that host has failed three times. */
+  function withLingeringNotice(): Watch {
+    const watch = watching();
+    for (let times = 0; times < 3; times += 1) {
+      watch.pagedDuring(2, WITHOUT_NODE_3);
+      watch.pagedDuring(15, WELL);
+    }
+    expect(watch.world.state.table(HealthNotices).rows()[0]?.announced).not.toEqual([]);
+    return watch;
+  }
+
+  test('a reboot pages nobody while an old notice about the host is still open, even if the leader has just started', () => {
+    const watch = withLingeringNotice();
+    expect([...watch.pagedDuring(10, WITHOUT_NODE_3), ...watch.pagedDuring(15, WELL)]).toEqual([]);
+    watch.announcer = new Announcer();
+    expect(watch.pagedDuring(4, WITHOUT_NODE_3)).toEqual([]);
+  });
+
+  test('several short restarts page nobody while an old notice about the host is still open', () => {
+    const watch = withLingeringNotice();
+    const restart = () => [...watch.pagedDuring(1, WITHOUT_NODE_3), ...watch.pagedDuring(7, WELL)];
+    expect(Array.from({ length: 4 }, restart).flat()).toEqual([]);
+  });
+
+  test('a problem pages although the leader restarts every six minutes, and a new leader does not report it again early', () => {
+    const watch = watching();
+    for (let starts = 0; starts < 10; starts += 1) {
+      watch.announcer = new Announcer();
+      watch.pagedDuring(6, WITHOUT_NODE_3);
+    }
+    expect(watch.urgentAt).toEqual([17]);
+  });
+
+  test('nothing is reported as urgent while a server runs 0.5.0, and a problem that has lasted pages after the upgrade', () => {
+    const watch = watching(VERSION_0_5);
+    watch.pagedDuring(90, withFree(0.5));
+    expect(watch.urgentAt).toEqual([]);
+    watch.world.apply({ type: 'version', version: VERSION_0_6 });
+    expect(watch.pagedDuring(1, withFree(0.5))).toEqual(ADMINS);
+  });
 });

@@ -180,3 +180,23 @@ test('each failing health check is exported as a metric whose value is its sever
     { labels: { subject: 'gateways', name: 'gateway node3' }, value: 1 },
   ]);
 });
+
+test('each gap in the coverage is a failing check, and its metric does not name the webhook', () => {
+  const gaps = [
+    { author: 7, text: 'monitor reaches nobody', advice: 'mend it', isProblem: true },
+    { author: 0, text: '_synod reaches only its fallback', advice: 'mend it', isProblem: false },
+  ];
+  expect(failing(report({ gaps }))).toEqual([
+    'problem: monitor reaches nobody',
+    'warning: _synod reaches only its fallback',
+  ]);
+  expect(checkMetrics(checked(report({ gaps })))[0]?.values.filter(({ value }) => value > 0)).toEqual([
+    { labels: { subject: 'paging', name: 'paging for webhook 7' }, value: 2 },
+    { labels: { subject: 'paging', name: "paging for Synod's problems" }, value: 1 },
+  ]);
+});
+
+test('the check of paging passes without gaps, and is left out if the gaps are unknown', () => {
+  const ofPaging = (found: ClusterReport) => checked(found).filter(({ subject }) => subject === 'paging');
+  expect([ofPaging(report({ gaps: [] })), ofPaging(report())]).toMatchObject([[{ level: 'ok' }], []]);
+});

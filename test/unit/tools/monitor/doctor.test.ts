@@ -56,6 +56,11 @@ test.each<[Partial<WebProbe>, string]>([
   expect(diagnosed({ webApp: { url: 'U', status: 0, error: '', ...webApp } }).join()).toBe(expected);
 });
 
+test('synod doctor shows a gap in the coverage', () => {
+  const gaps = [{ author: 7, text: 'monitor reaches nobody', advice: 'mend it', isProblem: true }];
+  expect(diagnosed({ checks: checked(report({ gaps })) })).toEqual(['problem: monitor reaches nobody']);
+});
+
 const onNode1 = CONFIG.servers.map((one) => (one.id === 2 ? { ...one, rep: 'tcp://node1:9' } : one));
 const oneBalancer = report({ balancers: [{ id: 1, phase: 'not-queried' }] });
 
