@@ -60,6 +60,12 @@ test('the shipped Prometheus alerts and dashboard use only metrics that exist', 
   expect(used.filter((name) => !served.includes(`\n${name} `) && !served.includes(`\n${name}{`))).toEqual([]);
 });
 
+test('the coverage is checked in synod doctor and in the metrics', async () => {
+  const { stdout } = await synod(['doctor', '--config', cluster.config]);
+  expect(stdout).toMatch(/^ok +paging +no webhook has a gap in its coverage/m);
+  await untilAnswer('server 1', 'metrics', /^synod_check\{subject="paging",name="paging"\} 0/m);
+});
+
 test('a backup is recorded on every server, and shown by synod doctor', async () => {
   const doctor = async () => (await synod(['doctor', '--config', cluster.config])).stdout;
   expect(await doctor()).toMatch(/^warning +backup +the chat has never been backed up/m);

@@ -190,7 +190,7 @@ function announceUrgent(
   { reported, logTime }: PagingHealth,
 ): AnnounceAlerts | undefined {
   const { key, text, changedAt } = notice;
-  const checks = ofNotice(key, overdue).filter((check) => !isNews(check, notice));
+  const checks = ofNotice(key, overdue);
   if (checks.length === 0) return undefined;
   const entry = { ...announceFailure(key, checks, notice, health), text, urgent: true };
   const isDue = logTime - changedAt >= REPEAT_MS || entry.alerts.some((alert) => !reported.has(alert.key));
