@@ -313,7 +313,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('the-time-goes-back', {
     path: 'src/chat/machine.ts',
-    from: 'batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time)',
+    from: 'isSetBack ? batch.time : Math.max(this.time, batch.time)',
     to: 'batch.time',
   }),
   mutant('members-commit-beyond-their-end', {
@@ -548,8 +548,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-summary-card-stays-behind', {
     path: 'src/chat/features/alerts/reports.ts',
-    from: 'cards.put({ ...card, isBehind: true });',
-    to: 'cards.put(card);',
+    from: 'state.table(AlertCards).put({ ...card, isBehind: true });',
+    to: 'state.table(AlertCards).put(card);',
   }),
   mutant('an-outage-counts-against-a-heartbeat', {
     path: 'src/chat/features/alerts/heartbeats.ts',

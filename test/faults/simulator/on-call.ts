@@ -211,6 +211,9 @@ export class OnCall {
     await this.until(() => people.every(({ pending }) => pending.size === 0), cluster.nowMs + ON_TIME_MS);
     this.skip(HOUR_MS);
     await this.settle('an hour', ON_TIME_MS);
+    // A message whose fallback groups had not been paged has taken one more step.
+    this.skip(5 * MINUTE_MS);
+    await this.settle('the last step', ON_TIME_MS, () => model.waiting.length === 0);
     // Check that paging has stopped for good: the model reports any further push or escalation. The posts wake up the push sender.
     for (let turns = 2; turns > 0; turns -= 1) {
       admin.post({ type: 'say', room: ROOM, text: 'all quiet', kind: 'message' });
@@ -228,7 +231,7 @@ export class OnCall {
   private async settle(after: string, withinMs: number, isReady = () => true): Promise<void> {
     const { cluster, model, admin, people } = this;
     const missing = () => [
-      ...model.missing(cluster.wallMs),
+      ...model.missing(cluster.wallMs, this.failing < 1),
       ...[...this.confirmed].flatMap(({ state, index }) =>
         state === 'waiting' || state === 'unanswered' ? `the confirmed acknowledgement of message ${index}` : [],
       ),
@@ -337,6 +340,7 @@ export class OnCall {
           machine.timers.after(300 * random.next(), () => {
             cluster.note(machine.host.name, `pushes ${index ?? 'a dismissal'} to ${nick}: ${result}`);
             if (result === 'taken') onTaken();
+            else model.failing.add(nick);
             machine.timers.after(100 * random.next(), () => resolve({ result, why: '' }));
           });
         });

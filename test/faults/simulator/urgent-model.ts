@@ -47,6 +47,8 @@ export class UrgentModel {
   private readonly nicks = new Map<number, string>();
   private readonly inRoom = new Set<string>();
   private readonly members = new Map<string, readonly string[]>();
+  /** The teammates whose pushes have failed at some time. While they are offline, a fallback group need not wait for them. */
+  readonly failing = new Set<string>();
   /** The events that the model expects later in the round that is being checked. */
   private readonly expected: string[] = [];
 
@@ -60,20 +62,20 @@ export class UrgentModel {
     return [...this.messages.values()].filter(({ state }) => state === 'waiting');
   }
 
-  /** The escalation steps and pushes that are due at this time but have not happened. */
-  missing(time: number): readonly string[] {
+  /** The escalation steps that are due at this time but have not happened, and the pushes too unless none can arrive. */
+  missing(time: number, canPush: boolean): readonly string[] {
     return this.waiting.flatMap(({ index, dueAt, owed }) => [
       ...(dueAt <= time || dueAt - time > SET_BACK_MS ? [`a step of message ${index}`] : []),
-      ...[...owed].map((nick) => `a push of message ${index} to ${nick}`),
+      ...(canPush ? [...owed] : []).map((nick) => `a push of message ${index} to ${nick}`),
     ]);
   }
 
   /** Checks the events of a chosen round against the model. @throws Violation */
   onRound(events: readonly ChatEvent[]): void {
-    for (const event of events) {
+    for (const [at, event] of events.entries()) {
       const [, group, nicks = ''] = /^set the members of @(\w+) to (.*)/.exec(event.text) ?? [];
       if (group) this.members.set(group, nicks.split(', '));
-      if (event.room === ROOM) this.onEvent(event);
+      if (event.room === ROOM) this.onEvent(event, events[at + 1]);
     }
     if (this.expected.length > 0) fail(`the log lacks "${this.expected[0]}"`);
   }
@@ -95,7 +97,7 @@ export class UrgentModel {
     return () => void (time === message.steppedAt && message.owed.delete(nick));
   }
 
-  private onEvent(event: ChatEvent): void {
+  private onEvent(event: ChatEvent, next: ChatEvent | undefined): void {
     const { kind, nick, author, index, target = 0, text, time } = event;
     const message = this.messages.get(target);
     if (kind === 'join') {
@@ -112,7 +114,8 @@ export class UrgentModel {
         ...{ escalations: new Set(), owed: new Set(), volunteers: new Set(), late: new Set(), outcomes: [] },
       };
       this.messages.set(index, posted);
-      this.step(posted, time);
+      const first = next?.kind === 'urgency' ? (JSON.parse(next.details ?? '{}') as UrgencyDetails) : undefined;
+      this.step(posted, time, first?.fallbacks ?? []);
     } else if (message) this.onEventAbout(message, event);
   }
 
@@ -124,11 +127,11 @@ export class UrgentModel {
       if (isOpen && [...message.escalations].some((escalation) => escalation.startsWith(`${nick} `)))
         this.acknowledge(message, nick);
     } else if (kind === 'urgency') {
-      const { state, called = [] }: UrgencyDetails = JSON.parse(details);
+      const { state, called = [], fallbacks = [] }: UrgencyDetails = JSON.parse(details);
       const isCaused = this.expected.length > 0;
       if (!isCaused && state === 'acknowledged' && isOpen && message.volunteers.has(nick))
         this.acknowledge(message, nick);
-      if (!isCaused && state !== 'acknowledged' && message.state === 'waiting') this.step(message, time);
+      if (!isCaused && state !== 'acknowledged' && message.state === 'waiting') this.step(message, time, fallbacks);
       const who = state === 'acknowledged' ? [nick] : called.map((number) => this.nicks.get(number)).sort();
       this.see(message, [state, ...who].join(' '));
     }
@@ -139,7 +142,8 @@ export class UrgentModel {
     this.end(message, `acknowledged ${nick}`);
   }
 
-  private step(message: Urgent, time: number): void {
+  /** @param fallbacks the fallback groups that the step has paged according to the log */
+  private step(message: Urgent, time: number, fallbacks: readonly string[]): void {
     const { index, dueAt } = message;
     if (dueAt - time > SET_BACK_MS) {
       message.postedAt -= dueAt - time;
@@ -147,12 +151,14 @@ export class UrgentModel {
       this.paths.take('an urgent message repeated after the clocks were set back');
     } else if (time < dueAt) fail(`message ${index} takes a step ${dueAt - time} ms before it is due`);
     if (time - dueAt > REPEAT_MS) this.paths.take('steps of an urgent message missed');
-    if (time < message.postedAt + HOUR_MS) return this.call(message, time);
+    // A message ends after an hour, but not before its last fallback group was paged (ADR 100).
+    const hasFallbackLeft = message.since.length > 0 && message.since.length < CHAIN.length;
+    if (time < message.postedAt + HOUR_MS || hasFallbackLeft) return this.call(message, time, fallbacks);
     message.state = 'unanswered';
     this.end(message, 'unanswered', 'the room is told');
   }
 
-  private call(message: Urgent, time: number): void {
+  private call(message: Urgent, time: number, fallbacks: readonly string[]): void {
     const { index, sender, named, since, postedAt } = message;
     const pageable = (nicks: readonly string[] = []) => nicks.filter((one) => this.inRoom.has(one) && one !== sender);
     const called = new Set(pageable(named));
@@ -162,7 +168,8 @@ export class UrgentModel {
       for (const nick of members) called.add(nick);
       const escalatesAt = from + (this.delaysMs[at] ?? Number.POSITIVE_INFINITY);
       if (at < since.length - 1 || at === CHAIN.length - 1) continue;
-      if (escalatesAt <= time || members.length === 0) since.push(Math.min(escalatesAt, time));
+      const isSkipped = fallbacks.includes(CHAIN[at + 1] as string) && members.every((one) => this.failing.has(one));
+      if (escalatesAt <= time || members.length === 0 || isSkipped) since.push(Math.min(escalatesAt, time));
       else message.dueAt = Math.min(message.dueAt, escalatesAt);
     }
     if (since.length === CHAIN.length) this.paths.take('an urgent message escalated twice');
