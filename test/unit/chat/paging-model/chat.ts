@@ -1,0 +1,207 @@
+/** Runs a chat under the eyes of the paging model. It acts as the leader, which sweeps, and as the gateway, which pushes. */
+
+import type { Command, Entry } from '../../../../src/chat/api/commands';
+import { Pushes } from '../../../../src/chat/features/notifications/push';
+import { Alerts } from '../../../../src/chat/state/alerts';
+import { isSweepDue } from '../../../../src/chat/sweep';
+import { asPerson } from '../../../../src/chat/values/actor';
+import type { ChatEvent } from '../../../../src/chat/values/events';
+import { DAY_MS, FIRST_LIMITS, MINUTE_MS } from '../../../../src/chat/values/limits';
+import { resolveTexts } from '../../../../src/server/clients/resolve';
+import { dueOf, escalationIn } from '../../../../src/server/push/next-push';
+import { keyFor } from '../../../support/people';
+import { GATEWAY } from '../on-call';
+import { runQuery } from '../queries';
+import { VAPID } from '../subscribing';
+import { ALICE, code, type Done, id, World } from '../world';
+import { PagingModel } from './model';
+
+/** The leader asks this often whether a sweep is due. The ticks are longer while no heartbeat would take that for an outage. */
+const TICK_MS = { withHeartbeat: 30_000, otherwise: MINUTE_MS };
+/** The log keeps this many of its latest lines for the message of a failure. */
+const SHOWN_LINES = 60;
+
+/** A card as a client showed it at some time. */
+export interface Shown {
+  readonly room: string;
+  readonly index: number;
+  readonly revision: number;
+}
+
+export class WatchedChat {
+  readonly model = new PagingModel((what) => this.fail(what));
+  /** Every state of a card that clients were shown, and those among them that were pages. The latest come last. */
+  readonly shown: Shown[] = [];
+  readonly pages: Shown[] = [];
+  hasHeartbeat = false;
+  private readonly world = new World({ ...FIRST_LIMITS, sessionTtlMs: 365 * DAY_MS });
+  private readonly sessions = new Map<string, string>();
+  /** The accounts of which the model knows nothing. */
+  private readonly unwatched = new Set<string>();
+  private readonly floors = new Map<string, number>();
+  private readonly lines: string[] = [];
+  private now = 0;
+
+  /** Creates a chat whose admin is Alice. */
+  constructor() {
+    const { world } = this;
+    world.timeMs = 100 * DAY_MS;
+    this.advance(100 * DAY_MS);
+    world.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
+    world.open(GATEWAY, '', { key: keyFor(GATEWAY), visit: 'reading' });
+    world.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+    this.enter('alice', 'admin');
+  }
+
+  /** Opens a session. A guest or a webhook uses the code that is its nick. */
+  enter(nick: string, role: 'admin' | 'member' | 'guest' | 'webhook' | 'unwatched'): void {
+    const { world } = this;
+    const session = role === 'admin' ? ALICE : id(0x1000 + this.sessions.size);
+    this.sessions.set(nick, session);
+    if (role === 'admin' || role === 'member') world.open(session, nick);
+    else world.open(session, '', { code: code(nick) });
+    if (role === 'unwatched') this.unwatched.add(nick);
+    else if (role !== 'webhook') this.model.addPerson(nick, world.state.personNamed(nick)?.number ?? 0, role);
+  }
+
+  /** The present name of a room. */
+  nameOf(room: string): string {
+    return this.world.state.roomsByKey.get(room)?.name ?? room;
+  }
+
+  /** Sends a command as a server would. @returns whether it was accepted */
+  send(nick: string, command: Command): boolean {
+    const { world, model } = this;
+    const session = this.sessions.get(nick) as string;
+    const group = world.group(session, command);
+    const resolved = resolveTexts(world.state, asPerson(world.state.sessions.get(session)?.person ?? ''), group);
+    const messages = command.type === 'delete' ? this.lookUp(String(command.room), command.index) : [];
+    const done = world.apply({ type: 'resolved', group, messages, erasedAt: world.state.lastErasure.round, resolved });
+    const [outcome] = done.outcomes;
+    const refusal = outcome ? outcome.refusal?.message : 'its session has ended';
+    if (!this.unwatched.has(nick)) {
+      this.note(`${nick}: ${JSON.stringify(command)}${refusal ? `, refused: ${refusal}` : ''}`);
+      model.onCommand(nick, command, refusal);
+    }
+    this.observe(done);
+    if (!refusal && !this.unwatched.has(nick)) this.checkHealth();
+    return !refusal;
+  }
+
+  /** Lets time pass, and checks after each tick that no page is overdue. */
+  wait(ms: number): void {
+    const tickMs = this.hasHeartbeat ? TICK_MS.withHeartbeat : TICK_MS.otherwise;
+    for (let left = ms; left > 0; left -= tickMs) {
+      this.world.timeMs += Math.min(left, tickMs);
+      this.advance(Math.min(left, tickMs));
+      this.tick();
+    }
+  }
+
+  /** Lets time pass without a leader. The log's monotonic clock stands still if all servers are down. */
+  outage(ms: number, areAllDown: boolean): void {
+    this.note(`an outage of ${ms / MINUTE_MS} min`);
+    this.world[areAllDown ? 'jumpMs' : 'timeMs'] += ms;
+    this.advance(ms);
+    this.model.onOutage();
+  }
+
+  /** Sets the wall clocks just after a log entry. The chat can measure a backward step only from its last entry. */
+  stepClock(ms: number): void {
+    this.apply();
+    this.note(`the clocks are set by ${ms / MINUTE_MS} min`);
+    this.world.jumpMs += ms;
+    this.advance(Math.max(0, ms));
+    this.model.onOutage();
+    this.tick();
+  }
+
+  private advance(ms: number): void {
+    this.now += ms;
+    this.model.setTime(this.now);
+  }
+
+  private tick(): void {
+    const { world, model } = this;
+    model.onSweep();
+    for (let sweeps = 0; isSweepDue(world.state, { time: world.timeMs + world.jumpMs, monotonicTime: world.timeMs }); ) {
+      if (++sweeps > 20) this.fail('sweeps never end');
+      this.apply({ type: 'sweep' });
+    }
+    const [missing] = model.missing();
+    if (missing) this.fail(`${missing} is missing`);
+  }
+
+  private apply(...entries: readonly Entry[]): void {
+    this.observe(this.world.apply(...entries));
+  }
+
+  private observe({ events }: Done): void {
+    const { world, model } = this;
+    for (const event of events.filter(({ nick }) => !this.unwatched.has(nick))) {
+      const { kind, room, index, target, details = '{}' } = event;
+      const { alert, cards, state, revision = alert?.revision } = JSON.parse(details);
+      if (revision) this.note(`  ${room} ${target || index}: ${kind} ${cards?.[0].title ?? details} (${revision})`);
+      const isReplacement = kind === 'message' && alert && /^An alert whose card/.test(cards[0].title);
+      model.onEvent(event, isReplacement ? this.keyOn(event) : undefined);
+      if (!revision || !this.floors.has(room)) continue;
+      this.shown.push({ room, index: target || index, revision });
+      if (state === 'waiting') this.pages.push({ room, index: target || index, revision });
+    }
+    for (const { kind, room, target } of events) if (kind === 'delete') model.onDeleted(room, (one) => one === target);
+    for (const [room, before] of this.floors) {
+      const floor = world.state.roomsByKey.get(room)?.floor.index ?? 0;
+      this.floors.set(room, floor);
+      if (floor > before) model.onDeleted(room, (index) => index <= floor);
+    }
+    if (events.length > 0) this.push();
+  }
+
+  /** Lets the model follow the cards of a room. */
+  watch(room: string): void {
+    this.floors.set(room, 0);
+  }
+
+  /** Delivers all due pushes, and reports them as a gateway does. */
+  private push(): void {
+    const { world, model } = this;
+    const { state } = world;
+    for (const subscriber of state.table(Pushes).rows())
+      for (const method of subscriber.subscriptions) {
+        const due = dueOf(state, subscriber, method, state.time);
+        if (due?.type !== 'message' && due?.type !== 'ended') continue;
+        const shown = due.type === 'message' ? due.notification : undefined;
+        const ended = due.type === 'ended' ? due.notifications.map(({ position }) => position) : [];
+        if (shown && escalationIn(state, subscriber.person, shown))
+          model.onPush(state.nickOf(subscriber.person), shown.room, shown.index, false)();
+        const report = { subscription: method.number, shown: shown?.position ?? 0, ended, time: shown?.time ?? 0 };
+        world.does(GATEWAY, { type: 'pushed-call', result: 'done', ...report });
+        return this.push();
+      }
+  }
+
+  private checkHealth(): void {
+    const rows = runQuery(this.world.state, keyFor(ALICE), 'channel-problems') ?? [];
+    this.model.onHealth(rows.flatMap(({ text, isProblem }) => (isProblem ? text : [])));
+  }
+
+  /** Returns the key of an alert on a card, which a client would get from the query `alerts`. */
+  private keyOn(card: ChatEvent): string | undefined {
+    return this.world.state.table(Alerts).ofMessage(card)[0]?.key;
+  }
+
+  private lookUp(name: string, index: number) {
+    const room = this.world.state.roomNamed(name)?.key ?? '';
+    const found = this.world.history.filter((one) => one.room === room && one.index === index && one.kind === 'message');
+    return found.map(({ position, author }) => ({ room, index, position, author, isText: true, isDeleted: false }));
+  }
+
+  private note(line: string): void {
+    this.lines.push(`${((this.now - 100 * DAY_MS) / MINUTE_MS).toFixed(1).padStart(7)} ${line}`);
+  }
+
+  private fail(what: string): never {
+    this.note(what);
+    throw new Error(`${what}\n\nminutes\n${this.lines.slice(-SHOWN_LINES).join('\n')}`);
+  }
+}

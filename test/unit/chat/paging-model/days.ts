@@ -1,0 +1,289 @@
+/** Generates days in the life of a team with monitors, and plays them in a chat that the paging model watches. */
+
+import fc from 'fast-check';
+import type { Command } from '../../../../src/chat/api/commands';
+import { SEVERITIES, type Severity } from '../../../../src/chat/values/alerts';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
+import { endpointOf, subscribing } from '../subscribing';
+import { code } from '../world';
+import { type Shown, WatchedChat } from './chat';
+
+/** Chooses one of some items. Each step of a run has a few numbers from which its choices are made, so that it can shrink. */
+type Pick = <Item>(items: readonly Item[]) => Item;
+
+const ROOMS = ['ops', 'vault'];
+const GROUPS = ['oncall', 'backup', 'chiefs'];
+/** Prometheus repeats its alerts, a script reports only changes, and a cron job never reports the end of an alert. */
+const MONITORS = { prometheus: 'ops', script: 'vault', cron: 'ops' } as const;
+type Monitor = keyof typeof MONITORS;
+const WEBHOOKS = [...Object.keys(MONITORS), 'watchdog'];
+/** The key of each alert, and the title of its card. The cards of the hosts make a rolling outage. */
+const ALERTS = [
+  ...['db', 'build', 'cache'].map((key) => [key, 'Down'] as const),
+  ...['disk', 'inodes'].map((key) => [key, 'Full'] as const),
+  ...[1, 2, 3, 4].map((host) => [`host ${host}`, `Host ${host}`] as const),
+];
+const MINUTES = [0.5, 1, 2, 4, 7, 16, 29, 31, 65];
+const LONG_MINUTES = [130, 245, 245, 600, 1500];
+
+class Team {
+  readonly chat = new WatchedChat();
+  /** The alerts that each monitor considers to be firing. */
+  private readonly firing = new Map<Monitor, Map<string, Severity>>();
+  private hired = 0;
+  isWatchdogAlive = true;
+
+  constructor(
+    private readonly repeatMinutes: number,
+    private readonly heartbeatMinutes: number,
+  ) {
+    const { chat } = this;
+    for (const nick of ['bob', 'carol', 'dave', 'mia']) chat.enter(nick, 'member');
+    for (const room of ROOMS) {
+      chat.watch(room);
+      for (const nick of ['mia', 'alice', 'bob', 'carol', 'dave']) chat.send(nick, { type: 'join', room });
+    }
+    this.admin({ type: 'set-room-option', room: 'vault', option: 'invite-only', on: true });
+    this.admin({ type: 'invite-guest', nick: 'gus', room: 'ops', until: 0, code: code('gus') });
+    chat.enter('gus', 'guest');
+    for (const nick of this.people) chat.send(nick, subscribing(nick, { form: 'web' }));
+    for (const [at, nick] of ['bob', 'carol', 'dave'].entries())
+      this.admin({ type: 'set-group', group: GROUPS[at] as string, nicks: [nick] });
+    this.admin({ type: 'set-group-fallback', group: 'oncall', fallback: 'backup', afterMinutes: 15 });
+    for (const [nick, room] of [...Object.entries(MONITORS), ['watchdog', 'ops'], ['builds', 'ops']] as const) {
+      chat.send(nick === 'cron' ? 'mia' : 'alice', { type: 'add-webhook', nick, room, renew: false, code: code(nick) });
+      chat.enter(nick, nick === 'builds' ? 'unwatched' : 'webhook');
+      if (nick !== 'builds') this.admin({ type: 'set-alert-group', nick, group: 'oncall', severity: 'error' });
+    }
+    chat.hasHeartbeat = heartbeatMinutes > 0;
+    if (chat.hasHeartbeat) this.admin({ type: 'set-heartbeat', nick: 'watchdog', seconds: 60 * heartbeatMinutes });
+  }
+
+  get people(): readonly string[] {
+    return [...this.chat.model.roster.people.keys()];
+  }
+
+  /** Everybody but Alice, who stays an admin. */
+  get others(): readonly string[] {
+    return this.people.length > 1 ? this.people.slice(1) : ['nobody'];
+  }
+
+  admin(command: Command): boolean {
+    return this.chat.send('alice', command);
+  }
+
+  hire(): void {
+    const nick = `new${++this.hired}`;
+    this.chat.enter(nick, 'member');
+    this.chat.send(nick, subscribing(nick, { form: 'web' }));
+  }
+
+  /** Reports an alert as firing, or without a severity as resolved. */
+  report(monitor: Monitor, [key, title]: readonly [string, string], severity: Severity | undefined): void {
+    const firing = this.firing.get(monitor) ?? new Map<string, Severity>();
+    this.firing.set(monitor, firing);
+    if (severity) firing.set(key, severity);
+    else if (!firing.delete(key) || monitor === 'cron') return;
+    const alerts = [{ key, state: severity ? 'firing' : 'resolved', severity: severity ?? 'info', label: key }] as const;
+    const room = this.chat.nameOf(MONITORS[monitor]);
+    this.chat.send(monitor, { type: 'alert', room, alerts, card: { title }, cardKey: title, urgent: false });
+  }
+
+  firingOf(monitor: Monitor): readonly (readonly [string, string])[] {
+    return ALERTS.filter(([key]) => this.firing.get(monitor)?.has(key));
+  }
+
+  /** Lets time pass, in which Prometheus repeats its alerts and the watchdog sends its requests. */
+  wait(minutes: number): void {
+    const { chat, repeatMinutes, heartbeatMinutes } = this;
+    const beats = heartbeatMinutes > 0 && this.isWatchdogAlive;
+    const sliceMinutes = beats ? heartbeatMinutes - 1 : repeatMinutes;
+    for (let left = minutes, quiet = 0; left > 0; left -= sliceMinutes) {
+      if (beats) chat.send('watchdog', { type: 'heartbeat' });
+      chat.wait(Math.min(left, sliceMinutes) * MINUTE_MS);
+      quiet += Math.min(left, sliceMinutes);
+      if (quiet < repeatMinutes) continue;
+      quiet = 0;
+      for (const alert of this.firingOf('prometheus'))
+        this.report('prometheus', alert, this.firing.get('prometheus')?.get(alert[0]));
+    }
+  }
+
+  /** Lets somebody answer one of the latest cards or pages. They may be looking at an outdated one. */
+  answer(pick: Pick, commandFor: (card: Shown) => Command): void {
+    const { chat } = this;
+    const card = pick([chat.pages, chat.shown]).at(-pick([1, 1, 1, 2, 3, 6]));
+    if (card) chat.send(pick(this.people), commandFor({ ...card, room: chat.nameOf(card.room) }));
+  }
+}
+
+const monitorOf = (pick: Pick) => pick<Monitor>(['prometheus', 'prometheus', 'prometheus', 'script', 'script', 'cron']);
+const severityOf = (pick: Pick) => pick<Severity>(['critical', 'critical', 'error', 'error', 'warning']);
+const roomOf = ({ chat }: Team, pick: Pick) => chat.nameOf(pick(ROOMS));
+const isOn = (pick: Pick) => pick([true, false]);
+
+/** What can happen, and how often. */
+const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team, pick: Pick) => unknown]>> = {
+  wait: [24, (team, pick) => team.wait(pick(MINUTES))],
+  'wait for hours': [3, (team, pick) => team.wait(pick(LONG_MINUTES))],
+  outage: [2, ({ chat }, pick) => chat.outage(pick([3, 20, 65, 300]) * MINUTE_MS, isOn(pick))],
+  'set the clocks': [2, ({ chat }, pick) => chat.stepClock(pick([-300, -20, -3, 3, 20, 300]) * MINUTE_MS)],
+
+  fire: [22, (team, pick) => team.report(monitorOf(pick), pick(ALERTS), severityOf(pick))],
+  resolve: [
+    8,
+    (team, pick) => {
+      const monitor = monitorOf(pick);
+      const alert = pick(team.firingOf(monitor));
+      if (alert) team.report(monitor, alert, undefined);
+    },
+  ],
+  flap: [
+    3,
+    (team, pick) => {
+      const [monitor, alert, severity, minutes] = [monitorOf(pick), pick(ALERTS), severityOf(pick), pick(MINUTES)];
+      for (const state of [severity, undefined, severity, undefined, severity]) {
+        team.report(monitor, alert, state);
+        team.wait(minutes);
+      }
+    },
+  ],
+  'roll through the hosts': [
+    1,
+    (team, pick) => {
+      for (const alert of ALERTS.slice(-4)) {
+        team.report('prometheus', alert, 'critical');
+        team.wait(pick([0.5, 3]));
+        const page = team.chat.pages.at(-1);
+        if (page) team.admin({ type: 'acknowledge-alerts', ...page, room: team.chat.nameOf(page.room) });
+      }
+    },
+  ],
+  'stop or start the watchdog': [4, (team) => (team.isWatchdogAlive = !team.isWatchdogAlive)],
+  'use up the budget': [
+    1,
+    ({ chat }) => {
+      const urgent: Command = { type: 'say', room: chat.nameOf('ops'), text: '@alice', kind: 'urgent' };
+      for (let sent = 0; sent < 60; sent += 1) chat.send('builds', urgent);
+    },
+  ],
+
+  acknowledge: [14, (team, pick) => team.answer(pick, (card) => ({ type: 'acknowledge-alerts', ...card }))],
+  'acknowledge in an old client': [
+    2,
+    (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'acknowledge', room, index })),
+  ],
+  snooze: [5, (team, pick) => team.answer(pick, (card) => ({ type: 'snooze', ...card, minutes: pick([10, 0, 45, 400]) }))],
+  'resolve by hand': [
+    3,
+    (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'resolve-alert', room, index })),
+  ],
+  'delete a card': [2, (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'delete', room, index }))],
+  'set a maintenance window': [
+    2,
+    (team, pick) => team.admin({ type: 'snooze-webhook', nick: pick(WEBHOOKS), minutes: pick([10, 0, 90]) }),
+  ],
+  'set the expiry': [
+    2,
+    (team, pick) => team.admin({ type: 'set-alert-expiry', nick: pick(WEBHOOKS), minutes: pick([10, 60]) }),
+  ],
+  'set whom a webhook pages': [
+    2,
+    (team, pick) =>
+      team.admin({ type: 'set-alert-group', nick: pick(WEBHOOKS), group: pick(GROUPS), severity: pick(SEVERITIES) }),
+  ],
+
+  'hand over': [
+    6,
+    (team, pick) => {
+      const nicks = [pick(team.people), pick(team.people)].slice(0, pick([1, 1, 0, 2]));
+      team.admin({ type: 'set-group', group: pick(['oncall', ...GROUPS]), nicks });
+    },
+  ],
+  'set a fallback': [
+    2,
+    (team, pick) => {
+      const [group, fallback, afterMinutes] = [pick(GROUPS), pick(['', ...GROUPS]), pick([1, 7, 45])];
+      team.admin({ type: 'set-group-fallback', group, fallback, afterMinutes });
+    },
+  ],
+  'change a setting': [
+    10,
+    (team, pick) => {
+      const [nick, room] = [pick(team.people), roomOf(team, pick)];
+      const command = pick<Command>([
+        { type: 'unsubscribe', endpoint: endpointOf(nick) },
+        { type: 'unsubscribe', endpoint: endpointOf(nick) },
+        subscribing(nick, { form: 'web' }),
+        { type: 'leave', room, text: '' },
+        { type: 'leave', room, text: '' },
+        { type: 'join', room },
+        { type: 'allow-urgent', on: isOn(pick) },
+        { type: 'ignore', nick: pick(WEBHOOKS), on: true },
+        { type: 'level', room, level: 'muted' },
+        { type: 'pause', minutes: 600 },
+      ]);
+      team.chat.send(nick, command);
+    },
+  ],
+  'manage a room': [
+    6,
+    (team, pick) => {
+      const [room, who] = [roomOf(team, pick), pick([...team.people, pick(WEBHOOKS)])];
+      const command = pick<Command>([
+        { type: 'kick', room, who, text: '' },
+        { type: 'kick', room, who, text: '' },
+        { type: 'silence', room, who, on: isOn(pick) },
+        { type: 'set-moderator', room, who, on: isOn(pick) },
+        { type: 'set-room-option', room, option: pick(['archived', 'invite-only', 'announcements']), on: isOn(pick) },
+        { type: 'rename-room', room, name: `${room}x`.slice(0, 8) },
+        { type: 'delete-room', room, confirmed: true },
+        { type: 'retain', room, ageMs: pick([HOUR_MS, 3 * HOUR_MS]), confirmed: true },
+      ]);
+      team.chat.send(pick(['alice', 'alice', team.people.includes('mia') ? 'mia' : 'alice']), command);
+    },
+  ],
+  'manage a person': [
+    4,
+    (team, pick) => {
+      const who = pick(team.others);
+      const command = pick<Command>([
+        { type: 'add-to-room', room: roomOf(team, pick), nick: who },
+        { type: 'role', who, role: pick(['admin', 'admin', 'member']) },
+        { type: 'make-guest', who, until: 0 },
+        { type: 'mute', who, on: isOn(pick), text: '' },
+        { type: 'remove-person', who, text: '' },
+        { type: 'erase-person', who, confirmed: true },
+      ]);
+      team.admin(command);
+    },
+  ],
+  hire: [1, (team) => team.hire()],
+};
+
+const step = fc.oneof(
+  ...Object.entries(STEPS).map(([name, [weight]]) => ({
+    weight,
+    arbitrary: fc.tuple(fc.constant(name), fc.noBias(fc.nat(2 ** 31 - 1))),
+  })),
+);
+
+/** The property: whatever happens, the model finds no page too many and none missing. */
+export const pagingProperty = fc.property(
+  fc.constantFrom(60, 5, 240),
+  fc.constantFrom(0, 0, 5, 45),
+  fc.array(step, { maxLength: 120, size: 'max' }),
+  (repeatMinutes, heartbeatMinutes, steps) => {
+    const team = new Team(repeatMinutes, heartbeatMinutes);
+    for (const [name, number] of steps) {
+      let left = number;
+      const pick: Pick = (items) => {
+        const chosen = items[left % items.length];
+        left = Math.floor(left / (items.length || 1));
+        return chosen as (typeof items)[number];
+      };
+      STEPS[name]?.[1](team, pick);
+    }
+    team.wait(35);
+  },
+);

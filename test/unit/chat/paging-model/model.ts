@@ -1,0 +1,322 @@
+/**
+ * A reference model of paging for alerts (ADR 100). It shares no code with the product, and never reads the chat's state. It
+ * is told of the commands and their results, of the events that clients get, and of the pushes that reach devices.
+ *
+ * It fails at once if a page comes for alerts that are owned, snoozed or resolved, or goes to the wrong people. `missing`
+ * lists what has not come within these bounds:
+ *
+ * | situation                                                      | a page must come                                     |
+ * | -------------------------------------------------------------- | ---------------------------------------------------- |
+ * | an alert begins or worsens, or its acknowledgement expires     | at once, or 2 minutes after the webhook's last page  |
+ * | the same, on an acknowledged card or in a rolling outage       | within 5, then 15, then 30 minutes                   |
+ * | the same, on a card whose pages are unanswered                 | with the next repetition                             |
+ * | a snooze or a maintenance window ends, or the owner is removed | at once, or 2 minutes after the last page            |
+ * | nobody has answered                                            | every 5 minutes for an hour, then every 30 minutes   |
+ * | a fallback is due, or somebody else is on call                 | at once, to these people                             |
+ * | nobody on call can be reached                                  | at once, to the admins                               |
+ * | the same, in a private room without a reachable admin          | within 2 minutes from Synod, then every 30 minutes   |
+ * | a heartbeat is overdue, or was resolved by hand while overdue  | as for a new alert, after its interval and a minute  |
+ *
+ * Its clock never goes back, and includes outages and forward steps of the wall clock. Each card's title is its key.
+ */
+
+import type { Command, CommandOf } from '../../../../src/chat/api/commands';
+import type { CardDetails } from '../../../../src/chat/values/alerts';
+import type { ChatEvent } from '../../../../src/chat/values/events';
+import type { UrgencyDetails } from '../../../../src/chat/values/urgency';
+import { MINUTE_MS, type Person, Roster } from './roster';
+import { LATE_REPEAT_MS, SPACING_MS, Webhook } from './webhook';
+
+const SEVERITIES = ['info', 'warning', 'error', 'critical'];
+const CRITICAL = SEVERITIES.indexOf('critical');
+const HEARTBEAT = 'heartbeat';
+/** An overdue heartbeat is reported again after each interval, but at least this often. */
+const MAX_HEARTBEAT_REPEAT_MS = 30 * MINUTE_MS;
+
+interface Heartbeat {
+  readonly intervalMs: number;
+  /** When the last request came, or the last event that may restart the interval. */
+  since: number;
+}
+
+export class PagingModel {
+  readonly roster = new Roster();
+  private readonly clock = { now: 0, step: 0 };
+  private readonly webhooks = new Map<unknown, Webhook>();
+  private readonly heartbeats = new Map<Webhook, Heartbeat>();
+  private readonly nicks = new Map<number, string>();
+  /** The webhook of each card, by room and index. */
+  private readonly cards = new Map<object, Map<number, Webhook>>();
+  /** The webhooks of which the health check says that they cannot report. */
+  private blocked: readonly Webhook[] = [];
+  private lastPageRevision = 0;
+  /** The admins whom Synod must page because a webhook reaches nobody, since when, and when it last paged each admin. */
+  private stranded = new Map<string, number>();
+  private readonly noticedAt = new Map<string, number>();
+
+  constructor(private readonly fail: (what: string) => never) {}
+
+  addPerson(nick: string, number: number, role: Person['role']): void {
+    this.nicks.set(number, nick);
+    this.roster.add(nick, role);
+  }
+
+  // ---- Time -------------------------------------------------------------------------------------------------------
+
+  setTime(now: number): void {
+    this.clock.now = now;
+  }
+
+  /** An outage restarts the intervals of heartbeats, and so does a step of the clock, which looks like one. */
+  onOutage(): void {
+    for (const heartbeat of this.heartbeats.values()) heartbeat.since = this.clock.now;
+  }
+
+  /** Call this whenever the chat runs its timed work, which ends snoozes. */
+  onSweep(): void {
+    const { now } = this.clock;
+    this.input(() => {
+      for (const webhook of this.blocked) this.restartHeartbeat(webhook);
+      for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
+      for (const webhook of this.webhooks.values()) {
+        if ((webhook.snoozedUntil ?? Number.POSITIVE_INFINITY) <= now) webhook.setWindow(undefined);
+        webhook.release(webhook.all, ({ nick, snoozedUntil = now + 1 }) => snoozedUntil <= now || !this.isPresent(nick));
+      }
+    });
+  }
+
+  /** The repeated reports of an overdue heartbeat are invisible. One may come at any time, and must come in each interval. */
+  private repeatHeartbeat(webhook: Webhook, { intervalMs, since }: Heartbeat): void {
+    const alert = webhook.alerts.get(HEARTBEAT);
+    if (!alert?.isFiring) return;
+    const expiredAt = Math.max(since, ...alert.owners.map(({ at }) => at + webhook.expiryMs));
+    const isCertain = expiredAt + Math.min(intervalMs, MAX_HEARTBEAT_REPEAT_MS) + MINUTE_MS <= this.clock.now;
+    webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL, isCertain);
+  }
+
+  private restartHeartbeat(webhook: Webhook): void {
+    const heartbeat = this.heartbeats.get(webhook);
+    if (heartbeat) heartbeat.since = this.clock.now;
+  }
+
+  private isPresent(nick: string): boolean {
+    return this.roster.people.has(nick) || this.webhooks.has(nick);
+  }
+
+  // ---- Requests ---------------------------------------------------------------------------------------------------
+
+  /** Call this for every command, in the order of the log, and before the events that it causes. */
+  onCommand(by: string, command: Command, refusal: string | undefined): void {
+    if (refusal) return this.checkRefusal(by, command, refusal);
+    this.input(() => {
+      const before = this.reachableOnCall();
+      this.roster.onAccepted(by, command);
+      const after = this.reachableOnCall();
+      const lost = before.find((one) => !after.includes(one));
+      const isOrdinary = ['leave', 'allow-urgent', 'set-room-option'].includes(command.type);
+      if (isOrdinary && lost) this.fail(`"${command.type}" was accepted, and now ${lost} cannot be paged`);
+      this.checkRoomStaysOpen(command);
+      this.applyToWebhook(by, command);
+      if ('index' in command && 'room' in command) this.applyToCard(by, command);
+    });
+  }
+
+  private reachableOnCall(): readonly string[] {
+    return [...this.webhooks.values()].flatMap(({ nick, group, isReachable }) =>
+      this.roster.onCall(group).flatMap((one) => (isReachable(one) ? `${one.nick} for ${nick}` : [])),
+    );
+  }
+
+  private checkRoomStaysOpen(command: Command): void {
+    const archives = command.type === 'set-room-option' && command.option === 'archived' && command.on;
+    const closed = archives || command.type === 'delete-room' ? this.roster.room(command.room) : undefined;
+    for (const { nick, group, room } of this.webhooks.values())
+      if (group && (room === closed || (command.type === 'kick' && command.who === nick)))
+        this.fail(`"${command.type}" was accepted, and ends the pages of ${nick}`);
+  }
+
+  private checkRefusal(by: string, command: Command, refusal: string): void {
+    const sender = this.webhooks.get(by);
+    if (sender?.group && !this.blocked.includes(sender))
+      this.fail(`${by} is refused (${refusal}), and the health check does not say so`);
+    if (command.type !== 'acknowledge-alerts') return;
+    const webhook = this.webhookOf(command.room, command.index);
+    const isAsked = webhook?.last.called.includes(by) && webhook.room.members.has(by);
+    if (isAsked && webhook?.mustPage.some(({ index }) => index === command.index))
+      this.fail(`${by} was paged, but may not acknowledge (${refusal})`);
+  }
+
+  private applyToWebhook(by: string, command: Command): void {
+    const { now } = this.clock;
+    if (command.type === 'add-webhook') {
+      const nick = String(command.nick);
+      const fail = (what: string) => this.fail(`${nick}: ${what}`);
+      this.webhooks.set(nick, new Webhook(nick, this.roster.room(command.room), this.roster, this.clock, fail));
+    }
+    const webhook = this.webhooks.get('nick' in command ? command.nick : by);
+    if (!webhook) return;
+    if (command.type === 'alert') this.applyReport(webhook, command);
+    if (command.type === 'set-alert-group')
+      Object.assign(webhook, { group: command.group ?? '', threshold: SEVERITIES.indexOf(command.severity) });
+    if (command.type === 'set-alert-expiry') webhook.expiryMs = command.minutes * MINUTE_MS;
+    if (command.type === 'snooze-webhook' && (command.minutes > 0 || webhook.snoozedUntil !== undefined))
+      webhook.setWindow(command.minutes > 0 ? now + command.minutes * MINUTE_MS : undefined);
+    if (command.type === 'set-heartbeat') this.heartbeats.set(webhook, { intervalMs: 1000 * command.seconds, since: now });
+    if (command.type === 'heartbeat') webhook.alerts.get(HEARTBEAT)?.end(now);
+    if (command.type === 'heartbeat' || command.type === 'set-alert-expiry') this.restartHeartbeat(webhook);
+  }
+
+  private applyReport(webhook: Webhook, { alerts, cardKey = '' }: CommandOf<'alert'>): void {
+    for (const { key, state, severity } of alerts) {
+      if (state === 'firing') webhook.report(key, cardKey, SEVERITIES.indexOf(severity));
+      else webhook.alerts.get(key)?.end(this.clock.now);
+    }
+  }
+
+  private applyToCard(by: string, command: Extract<Command, { room: unknown; index: number }>): void {
+    const { now } = this.clock;
+    const { index } = command;
+    const webhook = this.webhookOf(command.room, index);
+    // What a guest who was not paged sends must change nothing, so the model goes on expecting the pages.
+    if (!webhook || (this.roster.people.get(by)?.role === 'guest' && !webhook.everPaged.has(by))) return;
+    const alerts = webhook.all.filter((one) => one.index === index);
+    if (command.type === 'acknowledge') webhook.respond({ nick: by, at: now }, index, undefined);
+    if (command.type === 'acknowledge-alerts') webhook.respond({ nick: by, at: now }, index, command.revision);
+    if (command.type === 'snooze' && command.minutes > 0)
+      webhook.respond({ nick: by, at: now, snoozedUntil: now + command.minutes * MINUTE_MS }, index, command.revision);
+    if (command.type === 'snooze' && command.minutes === 0) webhook.release(alerts, (owner) => !!owner.snoozedUntil);
+    if (command.type !== 'resolve-alert') return;
+    for (const alert of alerts) alert.end(now);
+    this.restartHeartbeat(webhook);
+  }
+
+  // ---- Notifications ----------------------------------------------------------------------------------------------
+
+  /**
+   * Call this for every event that clients get.
+   * @param replaces for a card that replaces a deleted one: the key of one of its alerts
+   */
+  onEvent({ kind, room, nick, index, target = 0, details = '{}' }: ChatEvent, replaces?: string): void {
+    if (kind === 'urgency') return this.input(() => this.onUrgency(room, target, JSON.parse(details)));
+    const webhook = this.webhooks.get(nick);
+    const { alert: status, cards = [] }: CardDetails = webhook ? JSON.parse(details) : {};
+    if (!webhook || !status) return;
+    this.input(() => {
+      const isHeartbeat = this.heartbeats.has(webhook);
+      const cardKey = isHeartbeat ? HEARTBEAT : (webhook.alerts.get(replaces ?? '')?.cardKey ?? cards[0]?.title ?? '');
+      if (kind === 'message') this.onNewCard(webhook, cardKey, index, replaces !== undefined);
+      if (isHeartbeat && status.state === 'firing' && replaces === undefined) webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
+      webhook.onShown(target || index, status.revision ?? 0);
+    });
+  }
+
+  private onNewCard(webhook: Webhook, cardKey: string, index: number, isReplacement: boolean): void {
+    const before = webhook.indexes.get(cardKey);
+    for (const [key, alert] of webhook.alerts) {
+      if (alert.cardKey === cardKey && alert.isFiring) alert.index = index;
+      else if (isReplacement && alert.index === before) webhook.alerts.delete(key);
+    }
+    webhook.indexes.set(cardKey, index);
+    this.cards.set(webhook.room, (this.cards.get(webhook.room) ?? new Map()).set(index, webhook));
+  }
+
+  /** An `urgency` event with a new revision is a page, for which open clients ring. */
+  private onUrgency(room: string, index: number, { state, revision = 0, called = [], more = 0 }: UrgencyDetails): void {
+    const webhook = this.webhookOf(room, index);
+    const nicks = called.map((number) => this.nicks.get(number) ?? `person ${number}`);
+    if (state === 'waiting' && revision > this.lastPageRevision) {
+      this.lastPageRevision = revision;
+      if (webhook && this.heartbeats.has(webhook) && webhook.mayPage.length > 0) webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
+      webhook?.refresh();
+      if (webhook) webhook.onPage(index, nicks, more);
+      else this.onNotice(nicks);
+    }
+    webhook?.onShown(index, revision);
+  }
+
+  private onNotice(admins: readonly string[]): void {
+    const mayBeStranded = (one: Webhook) => one.mayPage.length > 0 && !this.reachesSomebody(one, one.isSurelyReachable);
+    if (![...this.webhooks.values()].some(mayBeStranded)) this.fail('Synod pages the admins without a reason');
+    for (const nick of admins) this.noticedAt.set(nick, this.clock.now);
+  }
+
+  /** Call this when deletion or retention has removed messages. A card that must page is expected to have been replaced. */
+  onDeleted(room: string, isDeleted: (index: number) => boolean): void {
+    for (const webhook of [...this.webhooks.values()].filter((one) => one.room === this.roster.room(room)))
+      for (const [key, { index, isFiring, severity }] of webhook.alerts) {
+        if (!isDeleted(index) || (isFiring && webhook.group && severity >= webhook.threshold)) continue;
+        webhook.alerts.delete(key);
+        this.restartHeartbeat(webhook);
+      }
+  }
+
+  /**
+   * Checks an urgent push for a card.
+   * @param mayBeLate whether the push may have been under way while its alerts were answered or resolved
+   * @returns the function to call if the push arrives
+   */
+  onPush(nick: string, room: string, index: number, mayBeLate: boolean): () => void {
+    const webhook = this.webhookOf(room, index);
+    if (!webhook) return () => {};
+    const { last, everPaged, mayPage } = webhook;
+    if (!everPaged.has(nick) || (!mayBeLate && !mayPage.some((one) => one.index === index)))
+      this.fail(`${nick} must not get a push for card ${index} of ${webhook.nick}`);
+    return () => void (last.index === index && last.unpushed.delete(nick));
+  }
+
+  /** Checks the texts of the health check's problems. They must name each webhook that reaches nobody, and no other. */
+  onHealth(problems: readonly string[]): void {
+    const paging = [...this.webhooks.values()].filter(({ group }) => group);
+    const says = (start: string) => problems.some((text) => text.startsWith(start));
+    this.blocked = paging.filter(({ nick }) => says(`${nick} cannot page`));
+    for (const { nick, group, isReachable } of paging.filter((one) => !this.blocked.includes(one)))
+      if (says(`the pages of ${nick} reach nobody`) === this.roster.onCall(group).some(isReachable))
+        this.fail(`the health check is wrong about ${nick}: ${problems.join('; ') || 'it finds no problem'}`);
+  }
+
+  // ---- What is due ------------------------------------------------------------------------------------------------
+
+  /** Lists what should have come by now. Ask only when the chat has had the chance to do its timed work. */
+  missing(): readonly string[] {
+    const { now } = this.clock;
+    const isOver = (until: number | undefined) => until !== undefined && until <= now;
+    const ofWebhooks = [...this.webhooks.values()].flatMap((webhook) => {
+      const { intervalMs = Number.POSITIVE_INFINITY, since = 0 } = this.heartbeats.get(webhook) ?? {};
+      const isSilent = since + intervalMs + MINUTE_MS <= now && !webhook.alerts.get(HEARTBEAT)?.isFiring;
+      const snoozes = [webhook, ...webhook.all.flatMap(({ owners }) => owners)];
+      return [
+        ...webhook.missing(),
+        ...(isSilent && webhook.group ? ['the alert of a heartbeat'] : []),
+        ...(snoozes.some(({ snoozedUntil }) => isOver(snoozedUntil)) ? ['the end of a snooze'] : []),
+      ].map((what) => `${what} of ${webhook.nick}`);
+    });
+    const isUnnoticed = ([nick, since]: [string, number]) =>
+      isOver(Math.max(since + SPACING_MS, (this.noticedAt.get(nick) ?? 0) + LATE_REPEAT_MS));
+    return [...ofWebhooks, ...[...this.stranded].filter(isUnnoticed).map(([nick]) => `a page of Synod to ${nick}`)];
+  }
+
+  private reachesSomebody({ group, room }: Webhook, isReachable: (person: Person) => boolean): boolean {
+    return this.roster.recipients(group, room, Number.POSITIVE_INFINITY, isReachable).some(isReachable);
+  }
+
+  private webhookOf(room: unknown, index: number): Webhook | undefined {
+    return this.cards.get(this.roster.room(room))?.get(index);
+  }
+
+  private input(apply: () => void): void {
+    const { roster, clock } = this;
+    clock.step += 1;
+    apply();
+    const webhooks = [...this.webhooks.values()];
+    for (const webhook of webhooks) {
+      webhook.refresh();
+      for (const nick of webhook.last.unpushed) {
+        const person = roster.people.get(nick);
+        if (!person || !webhook.isReachable(person) || !webhook.room.members.has(nick)) webhook.last.unpushed.delete(nick);
+      }
+    }
+    const isStranded = webhooks.some((one) => one.isPaging && !this.reachesSomebody(one, one.isReachable));
+    const admins = roster.admins.filter(({ hasDevice, hasOptedOut }) => isStranded && hasDevice && !hasOptedOut);
+    this.stranded = new Map(admins.map(({ nick }) => [nick, this.stranded.get(nick) ?? clock.now]));
+  }
+}

@@ -1,0 +1,102 @@
+/** The part of the paging model that knows people, rooms and groups. It learns of them only from accepted commands. */
+
+import type { Command } from '../../../../src/chat/api/commands';
+
+export const MINUTE_MS = 60_000;
+
+export interface Person {
+  readonly nick: string;
+  role: 'admin' | 'member' | 'guest';
+  hasDevice: boolean;
+  hasOptedOut: boolean;
+  /** Whether a push to this person has failed. The chat may then count them as unreachable, or not. */
+  isFailing: boolean;
+}
+
+export interface Room {
+  readonly members: Set<string>;
+  isPrivate: boolean;
+}
+
+interface Group {
+  members: readonly string[];
+  fallback?: { readonly group: string; readonly afterMs: number };
+}
+
+export class Roster {
+  readonly people = new Map<string, Person>();
+  /** The rooms by every name that they have had. */
+  private readonly rooms = new Map<unknown, Room>();
+  private readonly groups = new Map<string, Group>();
+
+  add(nick: string, role: Person['role']): void {
+    this.people.set(nick, { nick, role, hasDevice: false, hasOptedOut: false, isFailing: false });
+  }
+
+  room(name: unknown): Room {
+    if (!this.rooms.has(name)) this.rooms.set(name, { members: new Set(), isPrivate: false });
+    return this.rooms.get(name) as Room;
+  }
+
+  get admins(): readonly Person[] {
+    return [...this.people.values()].filter(({ role }) => role === 'admin');
+  }
+
+  onAccepted(by: string, command: Command): void {
+    const sender = this.people.get(by) as Person;
+    const named = this.people.get('who' in command ? String(command.who) : '');
+    if (command.type === 'join') this.room(command.room).members.add(by);
+    if (command.type === 'leave') this.room(command.room).members.delete(by);
+    if (command.type === 'kick') this.room(command.room).members.delete(String(command.who));
+    if (command.type === 'add-to-room' || command.type === 'invite-guest')
+      this.room(command.room).members.add(String(command.nick));
+    if (command.type === 'rename-room') this.rooms.set(command.name, this.room(command.room));
+    if (command.type === 'set-room-option' && command.option === 'invite-only')
+      this.room(command.room).isPrivate = command.on;
+    if (command.type === 'subscribe' || command.type === 'unsubscribe') sender.hasDevice = command.type === 'subscribe';
+    if (command.type === 'allow-urgent') sender.hasOptedOut = !command.on;
+    if (command.type === 'role' && named) named.role = command.role;
+    if (command.type === 'make-guest' && named) named.role = 'guest';
+    if (command.type === 'remove-person' || command.type === 'erase-person') this.people.delete(String(command.who));
+    if (command.type === 'set-group')
+      this.groups.set(command.group, { ...this.groups.get(command.group), members: command.nicks.map(String) });
+    if (command.type === 'set-group-fallback') {
+      const fallback = { group: command.fallback, afterMs: command.afterMinutes * MINUTE_MS };
+      (this.groups.get(command.group) as Group).fallback = command.fallback ? fallback : undefined;
+    }
+  }
+
+  /** Whether a page may go to a person: a member is paged for a public room without being in it, and a guest is not. */
+  mayKnow({ nick, role }: Person, { members, isPrivate }: Room): boolean {
+    return members.has(nick) || (!isPrivate && role !== 'guest');
+  }
+
+  /** Whether a page for this room would wake a person, unless their device fails. */
+  isReachable(person: Person, room: Room): boolean {
+    return this.mayKnow(person, room) && person.hasDevice && !person.hasOptedOut;
+  }
+
+  /**
+   * Lists the members of a group and of its fallbacks whose turn has come after `elapsedMs` without an answer. A group in
+   * which nobody is worth waiting for delays no fallback.
+   */
+  onCall(group: string, elapsedMs = Number.POSITIVE_INFINITY, isWorthWaiting = (_: Person) => true): readonly Person[] {
+    const chain = new Set<Group>();
+    const found: Person[] = [];
+    let leftMs = elapsedMs;
+    for (let one = this.groups.get(group); one && !chain.has(one) && leftMs >= 0; ) {
+      const members = one.members.flatMap((nick) => this.people.get(nick) ?? []);
+      chain.add(one);
+      found.push(...members);
+      if (members.some(isWorthWaiting)) leftMs -= one.fallback?.afterMs ?? 0;
+      one = this.groups.get(one.fallback?.group ?? '');
+    }
+    return found;
+  }
+
+  /** Who is paged after `elapsedMs` without an answer: those on call, or the admins if none of them is reachable. */
+  recipients(group: string, room: Room, elapsedMs: number, isReachable: (person: Person) => boolean): readonly Person[] {
+    const admins = this.onCall(group).some(isReachable) ? [] : this.admins;
+    return [...this.onCall(group, elapsedMs, isReachable), ...admins].filter((one) => this.mayKnow(one, room));
+  }
+}

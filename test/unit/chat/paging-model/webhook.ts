@@ -1,0 +1,254 @@
+/** The part of the paging model that follows one webhook: its alerts, the pages that they need, and the pages that came. */
+
+import { Alert, type Moment, type Owner } from './alert';
+import { MINUTE_MS, type Person, type Room, type Roster } from './roster';
+
+const HOUR_MS = 60 * MINUTE_MS;
+export const SPACING_MS = 2 * MINUTE_MS;
+const REPEAT_MS = 5 * MINUTE_MS;
+export const LATE_REPEAT_MS = 30 * MINUTE_MS;
+const FOLLOW_UP_MS = [5, 15, 30].map((minutes) => minutes * MINUTE_MS);
+/** A quiet hour resets the wait of follow-ups. An alert may join a card that began its longest wait within that hour. */
+const QUIET_MS = HOUR_MS + 30 * MINUTE_MS;
+/** A card may wait as a follow-up if this many owned cards have the same title apart from its numbers. */
+const SIMILAR_CARDS = 3;
+
+/** A card's unanswered pages. `firstAt` is never later than in the chat. */
+interface Escalation {
+  readonly firstAt: number;
+  readonly lastAt: number;
+  readonly lastStep: number;
+}
+
+/** What a person saw of a card: its state at a step, and the other cards that its pages had covered, and at which steps. */
+interface View {
+  readonly step: number;
+  readonly carried: ReadonlyMap<string, number>;
+}
+
+export class Webhook {
+  /** The group that it pages, or ''. */
+  group = '';
+  threshold = 0;
+  expiryMs = 4 * HOUR_MS;
+  /** The end of its maintenance window. */
+  snoozedUntil: number | undefined;
+  readonly alerts = new Map<string, Alert>();
+  /** The message index of the latest card with each key. */
+  readonly indexes = new Map<string, number>();
+  /** Everybody whom it has ever paged, and those who may already know of its present escalation. */
+  readonly everPaged = new Set<string>();
+  private told = new Set<string>();
+  /** Its latest page, and the recipients whose devices have not had it yet. */
+  last = { at: Number.NEGATIVE_INFINITY, index: 0, called: [] as readonly string[], unpushed: new Set<string>() };
+  private followUps = { count: 0, lastAt: 0 };
+  private readonly escalations = new Map<string, Escalation>();
+  private readonly carried = new Map<number, ReadonlyMap<string, number>>();
+  private readonly views = new Map<string, View>();
+  private readonly answered = new Set<number>();
+
+  constructor(
+    readonly nick: string,
+    readonly room: Room,
+    private readonly roster: Roster,
+    private readonly clock: Moment,
+    private readonly fail: (what: string) => never,
+  ) {}
+
+  /** The alerts for which a page is allowed. */
+  get mayPage(): readonly Alert[] {
+    if (!this.group || this.snoozedUntil !== undefined) return [];
+    return this.all.filter((one) => one.isFiring && one.severity >= this.threshold && one.mayBeUnowned);
+  }
+
+  /** The alerts for which a page is required. */
+  get mustPage(): readonly Alert[] {
+    return this.mayPage.filter(({ owners }) => owners.length === 0);
+  }
+
+  get all(): readonly Alert[] {
+    return [...this.alerts.values()];
+  }
+
+  readonly isReachable = (person: Person) => this.roster.isReachable(person, this.room);
+  readonly isSurelyReachable = (person: Person) => this.isReachable(person) && !person.isFailing;
+
+  // ---- Requests ---------------------------------------------------------------------------------------------------
+
+  report(key: string, cardKey: string, severity: number, isCertain = true): void {
+    const alert = this.alerts.get(key) ?? new Alert(cardKey);
+    const wasPaging = this.mayPage.some((one) => one.cardKey === cardKey && one.mayAwaitRepetition);
+    this.alerts.set(key, alert);
+    alert.index = this.indexes.get(cardKey) ?? 0;
+    if (alert.report(severity, this.expiryMs, this.clock, isCertain)) this.onNews(alert, wasPaging);
+  }
+
+  /** Applies an acknowledgement or a snooze. An acknowledgement without a revision covers what the card has paged for. */
+  respond(by: Omit<Owner, 'severity'>, index: number, revision: number | undefined): void {
+    const present = { step: this.clock.step, carried: this.carried.get(index) ?? new Map<string, number>() };
+    const view = revision === undefined ? present : this.views.get(`${index} ${revision}`);
+    if (!view) this.fail(`card ${index} was never shown with the revision ${revision}`);
+    for (const alert of this.all) {
+      const { cardKey, wait, isFiring } = alert;
+      const carriedAt = by.snoozedUntil === undefined ? view.carried.get(cardKey) : undefined;
+      const wasCounted = isFiring && wait?.carrier?.index === index && wait.carrier.step <= view.step;
+      const pagedStep = this.escalations.get(cardKey)?.lastStep ?? 0;
+      if (alert.index !== index && carriedAt === undefined) continue;
+      if (alert.index !== index) alert.take(by, carriedAt ?? 0, wasCounted);
+      else if (revision !== undefined) alert.take(by, view.step, true);
+      else alert.take(by, this.answered.has(index) ? pagedStep : view.step, wasCounted);
+      // An answer starts the wait of the card's other alerts anew.
+      alert.wait = undefined;
+      alert.isReleased = false;
+    }
+    this.answered.add(index);
+  }
+
+  /** Takes these alerts from the owners whose time is over. */
+  release(alerts: readonly Alert[], isOver: (owner: Owner) => boolean): void {
+    const busy = this.mayPage;
+    for (const alert of alerts.filter((one) => one.release(isOver, this.clock))) {
+      const others = busy.filter(({ cardKey }) => cardKey === alert.cardKey);
+      this.onNews(
+        alert,
+        others.some((one) => one.mayAwaitRepetition),
+      );
+      alert.isReleased = others.length === 0;
+    }
+  }
+
+  /** Starts, moves or ends the maintenance window. What fires at its end pages as if it were new. */
+  setWindow(until: number | undefined): void {
+    this.snoozedUntil = until;
+    this.escalations.clear();
+    for (const alert of this.all)
+      Object.assign(alert, { wait: undefined, mayAwaitRepetition: false, isReleased: alert.isFiring });
+  }
+
+  private onNews(alert: Alert, isCardPaging: boolean): void {
+    Object.assign(alert, { wait: undefined, mayFollowUp: false, mayAwaitRepetition: isCardPaging, isReleased: false });
+    // News on a card that does not page ends the escalation to which its ended alerts would have returned.
+    for (const one of this.all) if (one.cardKey === alert.cardKey && !one.isFiring) one.wait = undefined;
+  }
+
+  /** Starts the waits of the alerts that need a page, and notes why they may take longer. Call it after every input. */
+  refresh(): void {
+    const { mayPage, mustPage } = this;
+    for (const alert of this.all) {
+      if (mustPage.includes(alert)) alert.wait ??= { since: this.clock.now };
+      else if (alert.isFiring) alert.wait = undefined;
+    }
+    for (const alert of mayPage)
+      alert.mayAwaitRepetition ||= alert.mayBeOlderThan(this.escalations.get(alert.cardKey)?.lastStep ?? 0);
+    for (const alert of mayPage) {
+      const others = mayPage.filter(({ cardKey }) => cardKey === alert.cardKey);
+      alert.mayAwaitRepetition ||= others.some((one) => one.mayAwaitRepetition);
+      alert.mayFollowUp ||=
+        this.isKnownKind(alert) || others.some((one) => one.mayFollowUp && one.severity >= alert.severity);
+    }
+  }
+
+  /** Whether people own alerts that are at least as severe, on the same card or on several cards of the same rolling outage. */
+  private isKnownKind({ cardKey, severity }: Alert): boolean {
+    const owned = this.all.filter(({ owners }) => owners.some((owner) => owner.severity >= severity));
+    const cards = new Set(owned.map((one) => one.cardKey));
+    const shapeOf = (title: string) => title.replace(/\d+/g, '0');
+    return cards.has(cardKey) || [...cards].filter((one) => shapeOf(one) === shapeOf(cardKey)).length >= SIMILAR_CARDS;
+  }
+
+  // ---- Notifications ----------------------------------------------------------------------------------------------
+
+  /** Records that clients show a card with this revision. */
+  onShown(index: number, revision: number): void {
+    const key = `${index} ${revision}`;
+    if (!this.views.has(key)) this.views.set(key, { step: this.clock.step, carried: this.carried.get(index) ?? new Map() });
+  }
+
+  /** Checks a page. It covers the alerts of its card, and all the others too if it counts `more`. */
+  onPage(index: number, called: readonly string[], more: number): void {
+    const { now, step } = this.clock;
+    const { mayPage, mustPage } = this;
+    const isElsewhere = (alert: Alert) => alert.index !== index;
+    if (mayPage.every(isElsewhere)) this.fail(`card ${index} pages, but its alerts are owned, snoozed or resolved`);
+    if (more > mayPage.filter(isElsewhere).length || (more > 0 && more < mustPage.filter(isElsewhere).length))
+      this.fail(`the page of card ${index} counts ${more} more alerts instead of ${mustPage.filter(isElsewhere).length}`);
+    this.checkRecipients(called);
+
+    const covered = mayPage.filter((one) => more > 0 || !isElsewhere(one));
+    const followUp = covered.find((one) => one.mayFollowUp && one.wait?.pagedAt === undefined);
+    if (followUp) this.followUps = { count: this.followUpsBefore(followUp.wait?.since ?? 0) + 1, lastAt: now };
+    this.told = new Set([...(mayPage.some((one) => one.mayAwaitRepetition) ? this.told : []), ...called]);
+    const carried = new Map(this.carried.get(index));
+    for (const cardKey of new Set(covered.map((one) => one.cardKey))) {
+      const goesOn = covered.some((one) => one.cardKey === cardKey && one.mayAwaitRepetition);
+      const firstAt = goesOn ? (this.escalations.get(cardKey)?.firstAt ?? now) : now;
+      this.escalations.set(cardKey, { firstAt, lastAt: now, lastStep: step });
+      carried.set(cardKey, step);
+    }
+    this.carried.set(index, carried);
+    for (const alert of covered) {
+      if (alert.wait) alert.wait = { pagedAt: now, ...alert.wait, carrier: { index, step } };
+      Object.assign(alert, { mayFollowUp: false, isReleased: false });
+    }
+    this.last = { at: now, index, called, unpushed: new Set(called) };
+    for (const nick of called) {
+      this.everPaged.add(nick);
+      this.room.members.add(nick);
+    }
+  }
+
+  private checkRecipients(called: readonly string[]): void {
+    const { now } = this.clock;
+    const starts = this.mayPage.map((one) => (one.mayAwaitRepetition && this.escalations.get(one.cardKey)?.firstAt) || now);
+    const allowed = this.roster.recipients(this.group, this.room, now - Math.min(...starts), this.isSurelyReachable);
+    const stranger = called.find((nick) => !allowed.some((one) => one.nick === nick));
+    if (stranger) this.fail(`${stranger} is paged, but it is not their turn`);
+    const leftOut = this.owed().find((nick) => !called.includes(nick));
+    if (leftOut) this.fail(`a page leaves out ${leftOut}`);
+  }
+
+  // ---- What is due ------------------------------------------------------------------------------------------------
+
+  /** The people whom a page must reach now. */
+  private owed(): readonly string[] {
+    const { now } = this.clock;
+    const start = Math.min(now, ...this.mustPage.map(({ wait }) => wait?.pagedAt ?? now));
+    const recipients = this.roster.recipients(this.group, this.room, now - start, this.isReachable);
+    return recipients.filter(this.isSurelyReachable).map(({ nick }) => nick);
+  }
+
+  /** Whether an alert has been paged for, and still needs it. */
+  get isPaging(): boolean {
+    return this.mustPage.some(({ wait }) => wait?.pagedAt !== undefined);
+  }
+
+  private followUpsBefore(since: number): number {
+    return since < this.followUps.lastAt + QUIET_MS ? this.followUps.count : 0;
+  }
+
+  /** The latest time for the next page that covers an alert. These are the bounds that the guide documents. */
+  private deadlineOf({ wait, cardKey, beganAt, mayFollowUp, mayAwaitRepetition, isReleased }: Alert): number {
+    const { since = 0, pagedAt } = wait ?? {};
+    const { firstAt = 0, lastAt = 0 } = (mayAwaitRepetition && this.escalations.get(cardKey)) || {};
+    const repeatedAt = lastAt + (lastAt - firstAt < HOUR_MS ? REPEAT_MS : LATE_REPEAT_MS);
+    const isFollowUp = mayFollowUp && !isReleased && pagedAt === undefined;
+    const waitMs = isFollowUp ? (FOLLOW_UP_MS[Math.min(this.followUpsBefore(since), 2)] as number) : 0;
+    const dueAt = Math.max(since + waitMs, beganAt, repeatedAt);
+    return Math.max(dueAt, Math.min(dueAt, this.last.at) + SPACING_MS);
+  }
+
+  /** Lists the pages and pushes that should have come by now. */
+  missing(): readonly string[] {
+    const { now } = this.clock;
+    const { mustPage, last } = this;
+    const overdue = [...this.alerts].filter(([, one]) => mustPage.includes(one) && this.deadlineOf(one) <= now);
+    const untold = this.isPaging ? this.owed().filter((nick) => !this.told.has(nick)) : [];
+    const isCurrent = mustPage.some(({ wait }) => wait?.carrier?.index === last.index);
+    const unpushed = isCurrent ? [...last.unpushed] : [];
+    return [
+      ...overdue.map(([key]) => `a page for "${key}"`),
+      ...untold.map((nick) => `a first page to ${nick}`),
+      ...unpushed.map((nick) => `a push to ${nick}`),
+    ];
+  }
+}
