@@ -51,9 +51,14 @@ export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
     bot.past = bot.past.filter(({ room }) => mayRead(state, asPerson(bot.inviter), room));
 }
 
-/** Removes the bots and webhooks of a kicked person from the room as well. */
-export function removeBotsOf(application: Application, owner: Person, { key }: Room): void {
-  removeBots(application, [key], ({ inviter }) => inviter === owner.key);
+/** Removes the bots and webhooks of a kicked person from the room as well, except those that must stay. */
+export function removeBotsOf(
+  application: Application,
+  owner: Person,
+  { key }: Room,
+  stays: (bot: Person) => boolean,
+): void {
+  removeBots(application, [key], (bot) => bot.inviter === owner.key && !stays(bot));
 }
 
 /** A person's bots and webhooks, except removed ones. Sorted, so that the order is the same on every server. */

@@ -22,6 +22,7 @@ import { HOUR_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { shorten } from '../../values/text';
 import { Pins } from '../messages/pins';
+import { movePages } from '../notifications/push';
 import { review } from '../on-call/escalation';
 import { moveEscalation } from '../on-call/urgent';
 import { DELETED_CONTENT, EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
@@ -71,6 +72,7 @@ export function expireHistory(application: Application, room: string, floor: Mar
     repostCard(application, rows, EXPIRED_CONTENT);
     if (escalation) moveEscalation(application, escalation);
   }
+  movePaging(application, saved);
   for (const escalation of escalationsByIndex.values()) repostEscalation(application, escalation);
   const losses = Object.entries(ended).flatMap(([what, count]) => (count > 0 ? counted(count, what) : []));
   if (losses.length > 0) postNote(application, room, `The retention limit has deleted ${losses.join(' and ')}.`);
@@ -93,7 +95,9 @@ function rowsOf(state: ChatState, card: AlertCard) {
     .ofMessage(card)
     .filter(({ isFiring }) => isFiring)
     .sort(byKey);
-  return { card, alerts, tracked, paging: state.table(PagingCards).ofMessage(card)[0] };
+  const [paging] = state.table(PagingCards).ofMessage(card);
+  const [page] = state.table(UrgentMessages).ofMessage(card);
+  return { card, alerts, tracked, paging, recipients: page?.state === 'waiting' ? page.called : [] };
 }
 
 /**
@@ -105,8 +109,9 @@ export function watchDeletion(application: Application, messages: readonly Messa
   const cards = messages.flatMap((one) => state.table(AlertCards).ofMessage(one));
   const saved = [...new Set(cards)].filter((card) => mustPage(state, card)).map((card) => rowsOf(state, card));
   return () => {
-    for (const rows of saved)
-      if (!state.table(AlertCards).has(AlertCards.key(rows.card))) repostCard(application, rows, DELETED_CONTENT);
+    const deleted = saved.filter(({ card }) => !state.table(AlertCards).has(AlertCards.key(card)));
+    for (const rows of deleted) repostCard(application, rows, DELETED_CONTENT);
+    movePaging(application, deleted);
   };
 }
 
@@ -120,12 +125,27 @@ function repostCard(application: Application, rows: ReturnType<typeof rowsOf>, p
   const content = isExpired ? placeholder : SUMMARY_CONTENT;
   postCard(application, { ...card, index, content, isExpired }, author, '');
   for (const alert of tracked) state.table(TrackedAlerts).put({ ...alert, index });
-  if (!paging) return;
-  // The new card keeps the times of the old one's pages, so that nobody is paged now.
-  const paged = paging.paged?.carrier === card.index ? { ...paging.paged, carrier: index } : paging.paged;
-  const moved = { ...paging, index, paged, shown: '' };
-  state.table(PagingCards).put(moved);
-  review(application, [moved]);
+  if (paging) state.table(PagingCards).put({ ...paging, index, shown: '' });
+}
+
+/**
+ * Lets reposted cards carry the pages of the deleted ones, so that nobody is paged again now. Call it when all of them are
+ * reposted, because one page may cover several.
+ */
+function movePaging(application: Application, saved: readonly ReturnType<typeof rowsOf>[]): void {
+  const { state } = application;
+  const table = state.table(PagingCards);
+  const moved = saved.filter(({ paging }) => paging);
+  for (const { card, recipients } of moved.filter(({ card, paging }) => paging?.paged?.carrier === card.index)) {
+    const { room, index, position } = state.table(AlertCards).get(AlertCards.key(card)) as AlertCard;
+    for (const one of table.find('author', card.author))
+      if (one.room === room && one.paged?.carrier === card.index)
+        table.put({ ...one, paged: { ...one.paged, carrier: index } });
+    for (const { key } of recipients.flatMap((one) => state.personNumbered(one) ?? []))
+      movePages(state, key, card, { room, index, position });
+  }
+  const cards = moved.map(({ card }) => table.get(AlertCards.key(card)));
+  review(application, cards);
 }
 
 function repostEscalation(application: Application, escalation: UrgentMessage): void {

@@ -13,11 +13,13 @@ import type { Application, Request } from '../../rules/application';
 import { escalationOf, UrgentMessages } from '../../rules/escalations';
 import { command, feature, gatewayCommand, isGatewaySession, query, type Result } from '../../rules/feature';
 import { isTest, recordTest } from '../../rules/notification-tests';
+import { trustedGroupOf } from '../../rules/paging-rights';
 import { isSecurityNoticeOn, SecurityNotices, securityNoticesOn } from '../../rules/security-notices';
+import { PagingCards } from '../../state/paging';
 import { isBot, People } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { singleRow, table } from '../../state/table';
+import { type MessageId, singleRow, table } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
 import { NOTICE_SENDER, PersonKey, SessionId } from '../../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE } from '../../values/limits';
@@ -399,6 +401,28 @@ export function pushUrgent(state: ChatState, person: PersonKey, message: Notifie
   );
 }
 
+/** Queues a person's unsent pages for a deleted card again, for the card that replaces it. */
+export function movePages(
+  state: ChatState,
+  person: PersonKey,
+  from: MessageId,
+  to: Omit<NotifiedMessage, 'time'>,
+): void {
+  const isUnsent = ({ room, index, isShown }: PushNotification) =>
+    room === from.room && index === from.index && !isShown;
+  updateContactMethods(state, person, (one) => {
+    const page = one.notifications.find(isUnsent);
+    return page ? enqueued(state, one, { ...to, time: page.time }, false) : one;
+  });
+}
+
+/** Whether a notification is an unsent page of Synod or of a trusted webhook. No other message may displace it (ADR 100). */
+function isTrustedPage(state: ChatState, notification: PushNotification): boolean {
+  const [card] = notification.isShown ? [] : state.table(PagingCards).ofMessage(notification);
+  if (card?.paged?.carrier !== notification.index || card.unowned === 0) return false;
+  return card.author === 0 || trustedGroupOf(state, card.author) !== undefined;
+}
+
 function enqueued(
   state: ChatState,
   method: ContactMethod,
@@ -408,8 +432,10 @@ function enqueued(
   const { room, position } = message;
   const before = method.notifications.filter((one) => one.position !== position);
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
-  const ofRoom = before.filter((one) => one.room === room);
-  const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : before.length >= MAX_NOTIFICATIONS ? before : [];
+  const others = before.filter((one) => !isTrustedPage(state, one));
+  const ofRoom = others.filter((one) => one.room === room);
+  const ofAll = before.length < MAX_NOTIFICATIONS ? [] : others.length > 0 ? others : before;
+  const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : ofAll;
   const isOrdinary = (one: PushNotification) => {
     const { person = '' } = state.table(Pushes).first('subscription', method.number) ?? {};
     return !isSecurityNoticeOn(state, { person, device: method.device }, one) && !escalationOf(state, person, one);

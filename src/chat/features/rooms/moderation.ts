@@ -5,7 +5,7 @@ import type { Request } from '../../rules/application';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../../rules/bot-owners';
 import { command, feature, messageKind, query, type Result, roomChange } from '../../rules/feature';
 import { findPerson, findPresent } from '../../rules/nicks';
-import { handOverWebhooks, refuseWhilePaging } from '../../rules/paging-rights';
+import { handOverWebhooks, refuseWhilePaging, trustedGroupOf } from '../../rules/paging-rights';
 import { invitedTo, notInRoom, onlyAdminsMay, requireAdmin, requireModerator, roomOf } from '../../rules/preconditions';
 import { PERMISSIONS, Permissions } from '../../state/permissions';
 import type { EditableRoom } from '../../state/rooms';
@@ -79,7 +79,8 @@ function removeFrom(
   application.addAbout(room, person, { kind, person: person.number, by: author.nick, text }, author.number);
   if (isIn) application.remove(person, room);
   handOverWebhooks(application, person, room.key);
-  removeBotsOf(application, person, room);
+  // A paging webhook is still the person's if there was no other admin to take it over.
+  removeBotsOf(application, person, room, ({ role, number }) => role === 'webhook' && !!trustedGroupOf(state, number));
   return `${isIn ? 'kicked' : 'uninvited'} ${person.nick} from #${room.name}`;
 }
 

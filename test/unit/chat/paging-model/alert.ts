@@ -11,12 +11,16 @@ export interface Moment {
   readonly step: number;
 }
 
-export interface Owner {
+/** An acknowledgement, or a snooze if it has an end. */
+export interface Answer {
   readonly nick: string;
   readonly at: number;
+  readonly snoozedUntil?: number;
+}
+
+export interface Owner extends Answer {
   /** The alert's severity when it was acknowledged or snoozed. */
   readonly severity: number;
-  readonly snoozedUntil?: number | undefined;
 }
 
 /** One state that an alert may be in. */
@@ -34,8 +38,8 @@ export interface Wait {
   readonly since: number;
   /** When the alert was first paged for. */
   pagedAt?: number;
-  /** The card that has carried its last page, and the step of that page. */
-  carrier?: { readonly index: number; readonly step: number } | undefined;
+  /** The step of its last page. */
+  lastStep?: number;
 }
 
 export class Alert {
@@ -101,11 +105,14 @@ export class Alert {
   }
 
   /** Applies an acknowledgement or a snooze of what was shown at the step `seen`. Only a snooze replaces an owner. */
-  take(by: Omit<Owner, 'severity'>, seen: number, isCertain: boolean): void {
+  take(by: Answer, seen: number, isCertain: boolean): void {
     const keptUntil = this.isFiring ? undefined : Math.max(by.at + RETURN_MS, by.snoozedUntil ?? 0);
     this.update((one) => {
       if (one.raised > seen || (one.owner && by.snoozedUntil === undefined)) return [one];
-      return [...(isCertain ? [] : [one]), { raised: one.raised, owner: { ...by, severity: this.severity }, keptUntil }];
+      return [
+        ...(isCertain ? [] : [one]),
+        { raised: one.raised, owner: { ...by, severity: this.severity }, keptUntil },
+      ];
     });
   }
 

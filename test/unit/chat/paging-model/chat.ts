@@ -124,7 +124,10 @@ export class WatchedChat {
   private tick(): void {
     const { world, model } = this;
     model.onSweep();
-    for (let sweeps = 0; isSweepDue(world.state, { time: world.timeMs + world.jumpMs, monotonicTime: world.timeMs }); ) {
+    for (
+      let sweeps = 0;
+      isSweepDue(world.state, { time: world.timeMs + world.jumpMs, monotonicTime: world.timeMs });
+    ) {
       if (++sweeps > 20) this.fail('sweeps never end');
       this.apply({ type: 'sweep' });
     }
@@ -192,7 +195,9 @@ export class WatchedChat {
 
   private lookUp(name: string, index: number) {
     const room = this.world.state.roomNamed(name)?.key ?? '';
-    const found = this.world.history.filter((one) => one.room === room && one.index === index && one.kind === 'message');
+    const found = this.world.history.filter(
+      (one) => one.room === room && one.index === index && one.kind === 'message',
+    );
     return found.map(({ position, author }) => ({ room, index, position, author, isText: true, isDeleted: false }));
   }
 

@@ -84,7 +84,9 @@ class Team {
     this.firing.set(monitor, firing);
     if (severity) firing.set(key, severity);
     else if (!firing.delete(key) || monitor === 'cron') return;
-    const alerts = [{ key, state: severity ? 'firing' : 'resolved', severity: severity ?? 'info', label: key }] as const;
+    const alerts = [
+      { key, state: severity ? 'firing' : 'resolved', severity: severity ?? 'info', label: key },
+    ] as const;
     const room = this.chat.nameOf(MONITORS[monitor]);
     this.chat.send(monitor, { type: 'alert', room, alerts, card: { title }, cardKey: title, urgent: false });
   }
@@ -173,7 +175,10 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
     2,
     (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'acknowledge', room, index })),
   ],
-  snooze: [5, (team, pick) => team.answer(pick, (card) => ({ type: 'snooze', ...card, minutes: pick([10, 0, 45, 400]) }))],
+  snooze: [
+    5,
+    (team, pick) => team.answer(pick, (card) => ({ type: 'snooze', ...card, minutes: pick([10, 0, 45, 400]) })),
+  ],
   'resolve by hand': [
     3,
     (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'resolve-alert', room, index })),
@@ -181,7 +186,8 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   'delete a card': [2, (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'delete', room, index }))],
   'set a maintenance window': [
     2,
-    (team, pick) => team.admin({ type: 'snooze-webhook', nick: pick(WEBHOOKS), minutes: pick([10, 0, 90]) }),
+    (team, pick) =>
+      team.chat.send(pick(team.people), { type: 'snooze-webhook', nick: pick(WEBHOOKS), minutes: pick([10, 0, 90]) }),
   ],
   'set the expiry': [
     2,

@@ -12,6 +12,7 @@
  * | the same, on a card whose pages are unanswered                 | with the next repetition                             |
  * | a snooze or a maintenance window ends, or the owner is removed | at once, or 2 minutes after the last page            |
  * | nobody has answered                                            | every 5 minutes for an hour, then every 30 minutes   |
+ * | the card that carried the page is resolved or answered         | at once, or 2 minutes after the last page            |
  * | a fallback is due, or somebody else is on call                 | at once, to these people                             |
  * | nobody on call can be reached                                  | at once, to the admins                               |
  * | the same, in a private room without a reachable admin          | within 2 minutes from Synod, then every 30 minutes   |
@@ -24,6 +25,7 @@ import type { Command, CommandOf } from '../../../../src/chat/api/commands';
 import type { CardDetails } from '../../../../src/chat/values/alerts';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import type { UrgencyDetails } from '../../../../src/chat/values/urgency';
+import type { Answer } from './alert';
 import { MINUTE_MS, type Person, Roster } from './roster';
 import { LATE_REPEAT_MS, SPACING_MS, Webhook } from './webhook';
 
@@ -75,12 +77,13 @@ export class PagingModel {
   /** Call this whenever the chat runs its timed work, which ends snoozes. */
   onSweep(): void {
     const { now } = this.clock;
+    const isOver = ({ nick, snoozedUntil = now + 1 }: Answer) => snoozedUntil <= now || !this.roster.people.has(nick);
     this.input(() => {
       for (const webhook of this.blocked) this.restartHeartbeat(webhook);
       for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
       for (const webhook of this.webhooks.values()) {
-        if ((webhook.snoozedUntil ?? Number.POSITIVE_INFINITY) <= now) webhook.setWindow(undefined);
-        webhook.release(webhook.all, ({ nick, snoozedUntil = now + 1 }) => snoozedUntil <= now || !this.isPresent(nick));
+        if (webhook.window && isOver(webhook.window)) webhook.setWindow(undefined);
+        webhook.release(webhook.all, isOver);
       }
     });
   }
@@ -97,10 +100,6 @@ export class PagingModel {
   private restartHeartbeat(webhook: Webhook): void {
     const heartbeat = this.heartbeats.get(webhook);
     if (heartbeat) heartbeat.since = this.clock.now;
-  }
-
-  private isPresent(nick: string): boolean {
-    return this.roster.people.has(nick) || this.webhooks.has(nick);
   }
 
   // ---- Requests ---------------------------------------------------------------------------------------------------
@@ -159,9 +158,12 @@ export class PagingModel {
     if (command.type === 'set-alert-group')
       Object.assign(webhook, { group: command.group ?? '', threshold: SEVERITIES.indexOf(command.severity) });
     if (command.type === 'set-alert-expiry') webhook.expiryMs = command.minutes * MINUTE_MS;
-    if (command.type === 'snooze-webhook' && (command.minutes > 0 || webhook.snoozedUntil !== undefined))
-      webhook.setWindow(command.minutes > 0 ? now + command.minutes * MINUTE_MS : undefined);
-    if (command.type === 'set-heartbeat') this.heartbeats.set(webhook, { intervalMs: 1000 * command.seconds, since: now });
+    if (command.type === 'snooze-webhook' && (command.minutes > 0 || webhook.window))
+      webhook.setWindow(
+        command.minutes > 0 ? { nick: by, at: now, snoozedUntil: now + command.minutes * MINUTE_MS } : undefined,
+      );
+    if (command.type === 'set-heartbeat')
+      this.heartbeats.set(webhook, { intervalMs: 1000 * command.seconds, since: now });
     if (command.type === 'heartbeat') webhook.alerts.get(HEARTBEAT)?.end(now);
     if (command.type === 'heartbeat' || command.type === 'set-alert-expiry') this.restartHeartbeat(webhook);
   }
@@ -205,7 +207,8 @@ export class PagingModel {
       const isHeartbeat = this.heartbeats.has(webhook);
       const cardKey = isHeartbeat ? HEARTBEAT : (webhook.alerts.get(replaces ?? '')?.cardKey ?? cards[0]?.title ?? '');
       if (kind === 'message') this.onNewCard(webhook, cardKey, index, replaces !== undefined);
-      if (isHeartbeat && status.state === 'firing' && replaces === undefined) webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
+      if (isHeartbeat && status.state === 'firing' && replaces === undefined)
+        webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
       webhook.onShown(target || index, status.revision ?? 0);
     });
   }
@@ -216,6 +219,7 @@ export class PagingModel {
       if (alert.cardKey === cardKey && alert.isFiring) alert.index = index;
       else if (isReplacement && alert.index === before) webhook.alerts.delete(key);
     }
+    if (isReplacement) webhook.moveCarrier(before ?? 0, index);
     webhook.indexes.set(cardKey, index);
     this.cards.set(webhook.room, (this.cards.get(webhook.room) ?? new Map()).set(index, webhook));
   }
@@ -226,7 +230,8 @@ export class PagingModel {
     const nicks = called.map((number) => this.nicks.get(number) ?? `person ${number}`);
     if (state === 'waiting' && revision > this.lastPageRevision) {
       this.lastPageRevision = revision;
-      if (webhook && this.heartbeats.has(webhook) && webhook.mayPage.length > 0) webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
+      if (webhook && this.heartbeats.has(webhook) && webhook.mayPage.length > 0)
+        webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
       webhook?.refresh();
       if (webhook) webhook.onPage(index, nicks, more);
       else this.onNotice(nicks);
@@ -283,7 +288,7 @@ export class PagingModel {
     const ofWebhooks = [...this.webhooks.values()].flatMap((webhook) => {
       const { intervalMs = Number.POSITIVE_INFINITY, since = 0 } = this.heartbeats.get(webhook) ?? {};
       const isSilent = since + intervalMs + MINUTE_MS <= now && !webhook.alerts.get(HEARTBEAT)?.isFiring;
-      const snoozes = [webhook, ...webhook.all.flatMap(({ owners }) => owners)];
+      const snoozes = [webhook.window ?? [], ...webhook.all.map(({ owners }) => owners)].flat();
       return [
         ...webhook.missing(),
         ...(isSilent && webhook.group ? ['the alert of a heartbeat'] : []),
@@ -312,7 +317,8 @@ export class PagingModel {
       webhook.refresh();
       for (const nick of webhook.last.unpushed) {
         const person = roster.people.get(nick);
-        if (!person || !webhook.isReachable(person) || !webhook.room.members.has(nick)) webhook.last.unpushed.delete(nick);
+        if (!person || !webhook.isReachable(person) || !webhook.room.members.has(nick))
+          webhook.last.unpushed.delete(nick);
       }
     }
     const isStranded = webhooks.some((one) => one.isPaging && !this.reachesSomebody(one, one.isReachable));

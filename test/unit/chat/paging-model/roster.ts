@@ -95,7 +95,12 @@ export class Roster {
   }
 
   /** Who is paged after `elapsedMs` without an answer: those on call, or the admins if none of them is reachable. */
-  recipients(group: string, room: Room, elapsedMs: number, isReachable: (person: Person) => boolean): readonly Person[] {
+  recipients(
+    group: string,
+    room: Room,
+    elapsedMs: number,
+    isReachable: (person: Person) => boolean,
+  ): readonly Person[] {
     const admins = this.onCall(group).some(isReachable) ? [] : this.admins;
     return [...this.onCall(group, elapsedMs, isReachable), ...admins].filter((one) => this.mayKnow(one, room));
   }

@@ -1,6 +1,6 @@
 /** The part of the paging model that follows one webhook: its alerts, the pages that they need, and the pages that came. */
 
-import { Alert, type Moment, type Owner } from './alert';
+import { Alert, type Answer, type Moment, type Owner } from './alert';
 import { MINUTE_MS, type Person, type Room, type Roster } from './roster';
 
 const HOUR_MS = 60 * MINUTE_MS;
@@ -18,6 +18,9 @@ interface Escalation {
   readonly firstAt: number;
   readonly lastAt: number;
   readonly lastStep: number;
+  /** The index of the card that has carried the last page, and since when that card has had nothing to page for. */
+  carrier: number;
+  orphanedAt?: number | undefined;
 }
 
 /** What a person saw of a card: its state at a step, and the other cards that its pages had covered, and at which steps. */
@@ -31,8 +34,8 @@ export class Webhook {
   group = '';
   threshold = 0;
   expiryMs = 4 * HOUR_MS;
-  /** The end of its maintenance window. */
-  snoozedUntil: number | undefined;
+  /** Its maintenance window. */
+  window: Answer | undefined;
   readonly alerts = new Map<string, Alert>();
   /** The message index of the latest card with each key. */
   readonly indexes = new Map<string, number>();
@@ -57,7 +60,7 @@ export class Webhook {
 
   /** The alerts for which a page is allowed. */
   get mayPage(): readonly Alert[] {
-    if (!this.group || this.snoozedUntil !== undefined) return [];
+    if (!this.group || this.window) return [];
     return this.all.filter((one) => one.isFiring && one.severity >= this.threshold && one.mayBeUnowned);
   }
 
@@ -84,15 +87,15 @@ export class Webhook {
   }
 
   /** Applies an acknowledgement or a snooze. An acknowledgement without a revision covers what the card has paged for. */
-  respond(by: Omit<Owner, 'severity'>, index: number, revision: number | undefined): void {
+  respond(by: Answer, index: number, revision: number | undefined): void {
     const present = { step: this.clock.step, carried: this.carried.get(index) ?? new Map<string, number>() };
     const view = revision === undefined ? present : this.views.get(`${index} ${revision}`);
     if (!view) this.fail(`card ${index} was never shown with the revision ${revision}`);
     for (const alert of this.all) {
       const { cardKey, wait, isFiring } = alert;
       const carriedAt = by.snoozedUntil === undefined ? view.carried.get(cardKey) : undefined;
-      const wasCounted = isFiring && wait?.carrier?.index === index && wait.carrier.step <= view.step;
-      const pagedStep = this.escalations.get(cardKey)?.lastStep ?? 0;
+      const { lastStep: pagedStep = 0, carrier } = this.escalations.get(cardKey) ?? {};
+      const wasCounted = isFiring && carrier === index && wait?.lastStep === pagedStep && pagedStep <= view.step;
       if (alert.index !== index && carriedAt === undefined) continue;
       if (alert.index !== index) alert.take(by, carriedAt ?? 0, wasCounted);
       else if (revision !== undefined) alert.take(by, view.step, true);
@@ -118,8 +121,8 @@ export class Webhook {
   }
 
   /** Starts, moves or ends the maintenance window. What fires at its end pages as if it were new. */
-  setWindow(until: number | undefined): void {
-    this.snoozedUntil = until;
+  setWindow(window: Answer | undefined): void {
+    this.window = window;
     this.escalations.clear();
     for (const alert of this.all)
       Object.assign(alert, { wait: undefined, mayAwaitRepetition: false, isReleased: alert.isFiring });
@@ -138,6 +141,10 @@ export class Webhook {
       if (mustPage.includes(alert)) alert.wait ??= { since: this.clock.now };
       else if (alert.isFiring) alert.wait = undefined;
     }
+    for (const one of this.escalations.values())
+      one.orphanedAt = mayPage.some(({ index }) => index === one.carrier)
+        ? undefined
+        : (one.orphanedAt ?? this.clock.now);
     for (const alert of mayPage)
       alert.mayAwaitRepetition ||= alert.mayBeOlderThan(this.escalations.get(alert.cardKey)?.lastStep ?? 0);
     for (const alert of mayPage) {
@@ -161,7 +168,15 @@ export class Webhook {
   /** Records that clients show a card with this revision. */
   onShown(index: number, revision: number): void {
     const key = `${index} ${revision}`;
-    if (!this.views.has(key)) this.views.set(key, { step: this.clock.step, carried: this.carried.get(index) ?? new Map() });
+    if (!this.views.has(key))
+      this.views.set(key, { step: this.clock.step, carried: this.carried.get(index) ?? new Map() });
+  }
+
+  /** Lets a new card carry the pages of the deleted card that it replaces. */
+  moveCarrier(from: number, to: number): void {
+    for (const one of this.escalations.values()) if (one.carrier === from) one.carrier = to;
+    if (this.last.index === from) this.last.index = to;
+    this.carried.set(to, this.carried.get(from) ?? new Map());
   }
 
   /** Checks a page. It covers the alerts of its card, and all the others too if it counts `more`. */
@@ -171,7 +186,9 @@ export class Webhook {
     const isElsewhere = (alert: Alert) => alert.index !== index;
     if (mayPage.every(isElsewhere)) this.fail(`card ${index} pages, but its alerts are owned, snoozed or resolved`);
     if (more > mayPage.filter(isElsewhere).length || (more > 0 && more < mustPage.filter(isElsewhere).length))
-      this.fail(`the page of card ${index} counts ${more} more alerts instead of ${mustPage.filter(isElsewhere).length}`);
+      this.fail(
+        `the page of card ${index} counts ${more} more alerts instead of ${mustPage.filter(isElsewhere).length}`,
+      );
     this.checkRecipients(called);
 
     const covered = mayPage.filter((one) => more > 0 || !isElsewhere(one));
@@ -182,12 +199,12 @@ export class Webhook {
     for (const cardKey of new Set(covered.map((one) => one.cardKey))) {
       const goesOn = covered.some((one) => one.cardKey === cardKey && one.mayAwaitRepetition);
       const firstAt = goesOn ? (this.escalations.get(cardKey)?.firstAt ?? now) : now;
-      this.escalations.set(cardKey, { firstAt, lastAt: now, lastStep: step });
+      this.escalations.set(cardKey, { firstAt, lastAt: now, lastStep: step, carrier: index });
       carried.set(cardKey, step);
     }
     this.carried.set(index, carried);
     for (const alert of covered) {
-      if (alert.wait) alert.wait = { pagedAt: now, ...alert.wait, carrier: { index, step } };
+      if (alert.wait) alert.wait = { pagedAt: now, ...alert.wait, lastStep: step };
       Object.assign(alert, { mayFollowUp: false, isReleased: false });
     }
     this.last = { at: now, index, called, unpushed: new Set(called) };
@@ -199,7 +216,9 @@ export class Webhook {
 
   private checkRecipients(called: readonly string[]): void {
     const { now } = this.clock;
-    const starts = this.mayPage.map((one) => (one.mayAwaitRepetition && this.escalations.get(one.cardKey)?.firstAt) || now);
+    const starts = this.mayPage.map(
+      (one) => (one.mayAwaitRepetition && this.escalations.get(one.cardKey)?.firstAt) || now,
+    );
     const allowed = this.roster.recipients(this.group, this.room, now - Math.min(...starts), this.isSurelyReachable);
     const stranger = called.find((nick) => !allowed.some((one) => one.nick === nick));
     if (stranger) this.fail(`${stranger} is paged, but it is not their turn`);
@@ -229,8 +248,8 @@ export class Webhook {
   /** The latest time for the next page that covers an alert. These are the bounds that the guide documents. */
   private deadlineOf({ wait, cardKey, beganAt, mayFollowUp, mayAwaitRepetition, isReleased }: Alert): number {
     const { since = 0, pagedAt } = wait ?? {};
-    const { firstAt = 0, lastAt = 0 } = (mayAwaitRepetition && this.escalations.get(cardKey)) || {};
-    const repeatedAt = lastAt + (lastAt - firstAt < HOUR_MS ? REPEAT_MS : LATE_REPEAT_MS);
+    const { firstAt = 0, lastAt = 0, orphanedAt } = (mayAwaitRepetition && this.escalations.get(cardKey)) || {};
+    const repeatedAt = orphanedAt ?? lastAt + (lastAt - firstAt < HOUR_MS ? REPEAT_MS : LATE_REPEAT_MS);
     const isFollowUp = mayFollowUp && !isReleased && pagedAt === undefined;
     const waitMs = isFollowUp ? (FOLLOW_UP_MS[Math.min(this.followUpsBefore(since), 2)] as number) : 0;
     const dueAt = Math.max(since + waitMs, beganAt, repeatedAt);
@@ -243,7 +262,7 @@ export class Webhook {
     const { mustPage, last } = this;
     const overdue = [...this.alerts].filter(([, one]) => mustPage.includes(one) && this.deadlineOf(one) <= now);
     const untold = this.isPaging ? this.owed().filter((nick) => !this.told.has(nick)) : [];
-    const isCurrent = mustPage.some(({ wait }) => wait?.carrier?.index === last.index);
+    const isCurrent = mustPage.some(({ index, wait }) => index === last.index && wait?.pagedAt !== undefined);
     const unpushed = isCurrent ? [...last.unpushed] : [];
     return [
       ...overdue.map(([key]) => `a page for "${key}"`),

@@ -1,0 +1,66 @@
+/** Tests for the faults in paging that paging.property.long.test.ts has found. */
+
+import { Pushes } from '../../../src/chat/features/notifications/push';
+import { HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
+import { keyFor } from '../../support/people';
+import { monitored, pass, report, urgencies } from './monitor';
+import { CAROL, GATEWAY, post } from './on-call';
+import { subscribing, VAPID } from './subscribing';
+import { ALICE, BOB, verdicts, type World } from './world';
+
+/** Creates a chat whose webhook pages Bob, who has a phone. No push is ever delivered. */
+function withPhone(): World {
+  const world = monitored();
+  world.open(GATEWAY, '', { key: keyFor(GATEWAY), visit: 'reading' });
+  world.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+  world.does(BOB, subscribing('phone'));
+  return world;
+}
+
+const fire = (world: World, key: string, cardKey = key) => report(world, { key, severity: 'critical' }, { cardKey });
+
+/** The indexes of the messages that wait to be pushed to Bob's phone. */
+function queued({ state }: World) {
+  const [phone] = state.table(Pushes).get(keyFor(BOB))?.subscriptions ?? [];
+  return phone?.notifications.map(({ index }) => index);
+}
+
+test("a page that waits to be pushed is not displaced by the room's urgent messages", () => {
+  const world = withPhone();
+  const flood = () => {
+    for (let sent = 0; sent < 10; sent += 1)
+      post(world, ALICE, { type: 'say', room: 'lobby', text: '@bob', kind: 'urgent' });
+  };
+  flood();
+  fire(world, 'db');
+  flood();
+  expect(queued(world)).toContain(11);
+});
+
+describe('when retention replaces cards that page', () => {
+  const retainBriefly = (world: World) =>
+    world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: HOUR_MS, confirmed: true });
+
+  test('a page that has not been pushed yet is pushed for the new card', () => {
+    const world = withPhone();
+    retainBriefly(world);
+    fire(world, 'db');
+    world.sweep(2 * HOUR_MS);
+    expect(queued(world)).toContain(2);
+  });
+
+  test('the new cards go on sharing one page, and nobody is paged early', () => {
+    const world = withPhone();
+    retainBriefly(world);
+    for (const key of ['db', 'web', 'cache']) fire(world, key);
+    pass(world, 5 * MINUTE_MS);
+    expect(urgencies(world.sweep(2 * HOUR_MS))).toEqual(['1 waiting', '4 waiting', '5 held', '6 held']);
+  });
+});
+
+test('a paging webhook stays in its room when a moderator kicks its owner, who is the only admin', () => {
+  const world = withPhone();
+  world.does(ALICE, { type: 'set-moderator', room: 'lobby', who: 'carol', on: true });
+  expect(verdicts(world.does(CAROL, { type: 'kick', room: 'lobby', who: 'alice', text: '' }))).toEqual(['ok']);
+  expect(urgencies(fire(world, 'db'))).toEqual(['1 waiting']);
+});
