@@ -231,12 +231,22 @@ function botCommands(program: Command): void {
     const set = add('set <username>', 'change and show the settings for its alerts')
       .option('--group <group>', 'the group that its alerts page')
       .option('--no-group', 'let its alerts page nobody')
-      .addOption(new Option('--severity <severity>', 'the lowest that pages (at first: critical)').choices(SEVERITIES));
+      .addOption(new Option('--severity <severity>', 'the lowest that pages (at first: critical)').choices(SEVERITIES))
+      .option(
+        '--expiry <length>',
+        'an acknowledged alert pages again if it is reported after this long (at first: 4h)',
+      );
     if (kind === 'webhook')
       set
         .option('--heartbeat <interval>', 'post nothing, but fire an alert if no request comes for 90s, 5m, 25h or 8d')
         .option('--no-heartbeat', 'post its requests again');
     set.action(async (nick, flags) => (await load()).setAlerts(nick, flags));
+    add('snooze <username> <length>', 'let its alerts page nobody for 30m, 4h or up to 7d; off ends that').action(
+      async (nick, length, flags) => (await load()).snooze(nick, length, flags),
+    );
+    add('test <username>', 'fire a test alert, which pages like a real one').action(async (nick, flags) =>
+      (await load()).test(nick, flags),
+    );
     add('remove <username>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );

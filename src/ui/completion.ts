@@ -61,7 +61,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
     (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])],
   ],
   [PERSON_ARGUMENT, rankedNicks],
-  [/^\/group +\S*$/i, groupNames],
+  [/^\/(group|health-pages) +\S*$/i, groupNames],
   [/^\/group +\S+ +\S*$/i, () => ['set', 'add', 'remove', 'managers', 'fallback', 'delete']],
   [/^\/keyword +\S*$/i, ({ settings }) => settings.keywords],
 ];

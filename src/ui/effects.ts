@@ -80,7 +80,7 @@ export type Purpose =
   | { readonly type: 'message'; readonly draftId: number; readonly index: number }
   | { readonly type: 'thread'; readonly draftId: number; readonly part: ThreadPart }
   | { readonly type: 'recipient'; readonly key: number; readonly at: number }
-  | { readonly type: 'inbox' | 'recipient-notes' | 'groups' }
+  | { readonly type: 'inbox' | 'recipient-notes' | 'groups' | 'coverage' }
   | { readonly type: 'escalation'; readonly room: string; readonly index: number }
   | { readonly type: 'reach'; readonly args: object }
   | { readonly type: 'preview'; readonly room: string; readonly key: number }

@@ -8,12 +8,14 @@ import { queryOf, type RowsOf } from '../chat/api/queries';
 import { isPaused } from '../chat/features/settings/quiet-hours';
 import { roomLabel } from '../chat/values/names';
 import { isOpen } from '../chat/values/urgency';
+import { revisionOf } from '../client/session/acknowledgement';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../client/session/events';
 import { messageQuery } from '../client/session/queries';
 import { nameOf, withMentionNames } from '../client/text/names';
 import { type Note, noteOf } from '../client/text/notifications';
 import { isPagedBy } from '../client/text/relevance';
 import { sanitizeLine } from '../client/text/sanitize';
+import { isFiring } from './cards';
 import { type Effect, noEffects, type PurposeOf, queryFor, type Updated } from './effects';
 import { messageAt, messagesIn } from './messages';
 import type { ChatModel, Escalation } from './model';
@@ -42,7 +44,10 @@ export function formatEscalation(model: ChatModel, { room, message }: Escalation
 
 function noteOfEscalation({ profiles, nick }: ChatModel, message: MessageEvent) {
   const named = { ...withMentionNames(profiles, message), fullName: nameOf(profiles, message), ambiguous: false };
-  return noteOf(named, nick);
+  const note = noteOf(named, nick);
+  // Acknowledging a page covers all of its alerts, also those on other cards, so the user must learn their number.
+  const alerts = (message.alert?.firing ?? 0) + (message.urgency?.more ?? 0);
+  return alerts > 1 ? { ...note, title: `${note.title} (${alerts} alerts)` } : note;
 }
 
 /**
@@ -57,6 +62,28 @@ export function messageToAcknowledge(model: ChatModel): Which | undefined {
   const here = escalations.filter(({ room }) => findRoom(model, room)?.key === current.key);
   const escalation = currentEscalation({ ...model, escalations: here }) ?? currentEscalation(model) ?? here[0];
   return escalation ?? messagesIn(current.entries).findLast(isOpenOne) ?? escalations[0];
+}
+
+/**
+ * The card that `/snooze` applies to if no number is given: the selected message, else the alert that pages the user,
+ * else the last one in this room that they own. `/snooze off` takes the last snoozed card instead of those two.
+ */
+export function cardToSnooze(model: ChatModel, isOff: boolean): Which | undefined {
+  const { current, person } = model;
+  const index = current.highlighted ?? current.root;
+  if (index) return { room: current.name, index };
+  const cards = messagesIn(current.entries).filter(isFiring);
+  if (isOff) return cards.findLast(({ urgency }) => urgency?.until);
+  const page = currentEscalation(model);
+  return page?.message?.alert ? page : cards.findLast(({ urgency }) => urgency?.byPerson === person);
+}
+
+/** The revision with which a card is displayed: in its room, at the head of its thread, or in the banner of a page. */
+export function shownRevision(model: ChatModel, which: Which): number | undefined {
+  const rooms = [findRoom(model, which.room), model.thread?.name === which.room ? model.thread : undefined];
+  const copies = rooms.map((room) => room && messageAt(room, which.index));
+  const page = model.escalations.find((one) => isSame(one, which));
+  return revisionOf(page?.message ?? copies.find(Boolean));
 }
 
 /**

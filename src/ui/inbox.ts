@@ -6,6 +6,7 @@ import { isPaused } from '../chat/features/settings/quiet-hours';
 import { isConversation } from '../chat/values/names';
 import { DELETED_TEXT } from '../chat/values/retention';
 import type { WhichMessage } from '../chat/values/room-address';
+import { acknowledgementOf, revisionOf } from '../client/session/acknowledgement';
 import type { AnswerEvent, ClientEvent, InboxEvent, InboxItem } from '../client/session/events';
 import { expiredMessage } from '../client/session/inbox';
 import { messageQuery } from '../client/session/queries';
@@ -131,7 +132,7 @@ export function markDone(model: ChatModel, item: InboxItem): Updated {
   const { reason, room, message } = item;
   if (reason === 'notified') return settleItem(model, item);
   if (reason === 'urgent')
-    return { model, effects: [sendCommand({ type: 'acknowledge', room, index: message.index })] };
+    return { model, effects: [sendCommand(acknowledgementOf({ room, index: message.index }, revisionOf(message)))] };
   if (reason === 'saved')
     return { model, effects: [sendCommand({ type: 'later', room, index: message.index, at: 0, on: false })] };
   const open = findRoom(model, room);

@@ -138,8 +138,15 @@ export interface ChatModel {
         readonly unreachable: RowsOf<'unreachable'>;
       })
     | undefined;
-  /** What to show when the command with this ID is acknowledged: a notice with this text, or the answer to this query. */
-  readonly onAck?: { readonly id: string; readonly shows: string | Query };
+  /**
+   * What to show when the command with this ID is acknowledged: a notice with this text, or the answer to this query.
+   * `coverage` selects the webhooks whose coverage is printed after that.
+   */
+  readonly onAck?: {
+    readonly id: string;
+    readonly shows: string | Query;
+    readonly coverage?: ArgsOf<'coverage'> | undefined;
+  };
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 

@@ -2,6 +2,7 @@
 
 import { clockOf, dateOf } from '#local-times';
 import { needsConfirmation } from '../chat/api/commands';
+import { queryOf } from '../chat/api/queries';
 import { DEFAULT_SETTINGS } from '../chat/features/settings/settings';
 import { AUDIT_ROOM, isConversation, nicksIn, roomLabel } from '../chat/values/names';
 import { diskEventsListedIn } from '../client/commands/people';
@@ -23,7 +24,7 @@ import { onAbsent, onTyping } from './attention';
 import { onFoundRooms } from './completion';
 import { leaveRoom, loseRoom, rescueThreadDraft, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho } from './echoes';
-import { andThen, FIRST_JOIN, noEffects, type Purpose, sendQuery, type Updated } from './effects';
+import { andThen, FIRST_JOIN, noEffects, type Purpose, queryFor, sendQuery, type Updated } from './effects';
 import { onEscalationMessage } from './escalations';
 import { addPage, onFetched } from './fetch-messages';
 import { onJumpResponse } from './goto';
@@ -73,8 +74,10 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
     case 'ack':
     case 'cancelled': {
       if (event.type === 'ack' && model.onAck && model.onAck.id === event.id) {
-        const { shows } = model.onAck;
-        return typeof shows === 'string' ? noEffects(notice(model, shows)) : { model, effects: [sendQuery(shows)] };
+        const { shows, coverage } = model.onAck;
+        const effects = coverage ? [queryFor({ type: 'coverage' }, queryOf('coverage', coverage))] : [];
+        if (typeof shows === 'string') return { model: notice(model, shows), effects };
+        return { model, effects: [sendQuery(shows), ...effects] };
       }
       const change = (room: RoomModel) => afterPostUpdate(room, event);
       return noEffects(changeOpenThread(changeRooms(model, change), change));
@@ -163,6 +166,9 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
       return noEffects(onReach(model, purpose, event));
     case 'groups':
       return noEffects(event.type === 'answer' && event.what === 'groups' ? { ...model, groups: event.rows } : model);
+    case 'coverage':
+      // The user has not asked for it, so say nothing if no webhook is affected, or if the servers are not upgraded yet.
+      return noEffects(event.type === 'answer' && event.rows.length > 0 ? onAnswer(model, event) : model);
     case 'search':
       return noEffects(onFound(model, purpose, event));
   }

@@ -1,10 +1,18 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../chat/api/commands';
-import { queryOf } from '../chat/api/queries';
-import { MAX_IN_CONVERSATION, MAX_LOADED_MEMBERS } from '../chat/values/limits';
+import { type ArgsOf, queryOf } from '../chat/api/queries';
+import { MAX_IN_CONVERSATION, MAX_LOADED_MEMBERS, MINUTE_MS } from '../chat/values/limits';
 import { findMentions } from '../chat/values/mentions';
-import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../chat/values/names';
+import {
+  conversationName,
+  fold,
+  isConversation,
+  isGroup,
+  NOTICE_SENDER_NICK,
+  nicksIn,
+  roomLabel,
+} from '../chat/values/names';
 import { usualLevel } from '../chat/values/notification-levels';
 import type { ReplyFields } from '../chat/values/replies';
 import { retentionText } from '../chat/values/retention';
@@ -17,11 +25,13 @@ import { withStatusEnd } from '../client/commands/settings';
 import type { MessageCommand } from '../client/commands/table';
 import {
   NO_ALERT,
+  NO_CARD_TO_SNOOZE,
   NO_MESSAGE,
   NOTHING_TO_ACKNOWLEDGE,
   UNCONFIRMED,
   withTargetMessage,
 } from '../client/commands/target-message';
+import { acknowledgementOf } from '../client/session/acknowledgement';
 import type { MessageEvent } from '../client/session/events';
 import { kindOf } from '../client/session/log-events';
 import type { Query } from '../client/session/queries';
@@ -34,7 +44,7 @@ import { linksIn } from '../client/text/links';
 import { copiedOf, linksOf } from '../client/text/markdown';
 import { formatStatus, whoOf } from '../client/text/names';
 import { isIgnored } from '../client/text/relevance';
-import { counted } from '../lib/format';
+import { counted, formatDuration } from '../lib/format';
 import { isFiring } from './cards';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, withoutFailed } from './echoes';
@@ -48,7 +58,7 @@ import {
   sendQuery,
   type Updated,
 } from './effects';
-import { acknowledgedText, messageToAcknowledge } from './escalations';
+import { acknowledgedText, cardToSnooze, messageToAcknowledge, shownRevision } from './escalations';
 import { awaitedRoom, goToPlace } from './goto';
 import { laterConfirmation } from './inbox';
 import { List } from './list';
@@ -248,11 +258,17 @@ function runCommand(model: ChatModel, command: ByName<Command>): Updated {
   }
   // A direct conversation has no membership on the servers, so leaving it only closes it.
   if (command.type === 'leave' && isConversation(command.room)) return closeConversation(model, command.room);
-  if (command.type === 'acknowledge' && command.index === 0) {
-    const { room, index } = messageToAcknowledge(model) ?? {};
-    return room && index
-      ? post(pick(model, undefined), { ...command, room, index })
+  if (command.type === 'acknowledge') {
+    const which = command.index ? command : messageToAcknowledge(model);
+    return which
+      ? post(pick(model, undefined), acknowledgementOf(which, shownRevision(model, which)))
       : noEffects(notice(model, NOTHING_TO_ACKNOWLEDGE));
+  }
+  if (command.type === 'snooze') {
+    const which = command.index ? command : cardToSnooze(model, command.minutes === 0);
+    if (!which) return noEffects(errorNotice(model, NO_CARD_TO_SNOOZE));
+    const revision = command.revision ?? shownRevision(model, which);
+    return post(pick(model, undefined), { ...command, room: which.room, index: which.index, revision });
   }
   if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);
@@ -313,7 +329,7 @@ function post(model: ChatModel, command: ByName<Command>): Updated {
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   const shows = confirmationOf(model, command);
-  if (shows) next = { ...next, onAck: { id, shows } };
+  if (shows) next = { ...next, onAck: { id, shows, coverage: coverageChangedBy(command) } };
   if ('group' in command) next = { ...next, groupsAt: 0 };
   // Posting or reacting in a previewed room joins the room first.
   const room = command.type === 'say' || command.type === 'react' ? command.room : '';
@@ -351,14 +367,33 @@ function confirmationOf(model: ChatModel, command: ByName<Command>): string | Qu
   if (command.type === 'later') return laterConfirmation(command);
   if (command.type === 'away') return statusConfirmation(model, command);
   if (command.type === 'acknowledge-incident') return 'the listed disk events are acknowledged';
-  if (command.type === 'acknowledge') return acknowledgedText(model, command);
+  if (command.type === 'acknowledge' || command.type === 'acknowledge-alerts') return acknowledgedText(model, command);
+  if (command.type === 'snooze')
+    return snoozeConfirmation(`message ${command.index} in ${roomLabel(command.room)}`, command.minutes);
+  if (command.type === 'snooze-webhook') return snoozeConfirmation(String(command.nick), command.minutes);
+  if (command.type === 'test-alert') return `a test alert of ${command.nick} is firing until somebody acknowledges it`;
+  if (command.type === 'set-alert-expiry') return queryOf('coverage', { nick: command.nick });
+  if (command.type === 'set-health-group')
+    return `Synod's own problems now page ${command.group ? `@${command.group} in this room` : 'the admins'}`;
+  if (command.type === 'set-alert-group')
+    return `the alerts of ${command.nick} now page ${command.group ? `@${command.group}` : 'nobody'}`;
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
-  if (command.type === 'set-alert-group' || command.type === 'set-heartbeat')
-    return queryOf('alert-settings', { nick: command.nick });
+  if (command.type === 'set-heartbeat') return queryOf('alert-settings', { nick: command.nick });
   if (command.type === 'set-chat-retention')
     return `the retention of the whole chat is now: ${retentionText(command.ageMs)}`;
   if (command.type === 'remove-group') return `@${command.group} is deleted`;
   return 'group' in command ? queryOf('groups', { group: command.group }) : undefined;
+}
+
+function snoozeConfirmation(what: string, minutes: number): string {
+  return minutes > 0 ? `${what} is snoozed for ${formatDuration(minutes * MINUTE_MS)}` : `${what} is not snoozed now`;
+}
+
+/** Selects the webhooks whose coverage a command may change; undefined if it changes none. */
+function coverageChangedBy(command: ByName<Command>): ArgsOf<'coverage'> | undefined {
+  if (command.type === 'set-alert-group') return { nick: command.nick };
+  if (command.type === 'set-health-group') return { nick: NOTICE_SENDER_NICK };
+  return command.type === 'set-group' || command.type === 'set-group-fallback' ? { group: command.group } : undefined;
 }
 
 function statusConfirmation({ time }: ChatModel, { text, until }: Extract<Command, { type: 'away' }>): string {

@@ -1,6 +1,6 @@
 /** The terms of coverage: whom a webhook would page now, and why not the others (ADR 100). */
 
-import { flag, type Of, oneOf, text, type ValuesOf } from '../../lib/schema';
+import { count, flag, listOf, nested, type Of, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
 
 export const PagingObstacle = oneOf(['not-joined', 'locked-out', 'outside', 'no-device', 'declined']);
 export type PagingObstacle = Of<typeof PagingObstacle>;
@@ -13,6 +13,23 @@ export const OBSTACLES: Readonly<Record<PagingObstacle, string>> = {
   'no-device': 'has no contact method that works',
   declined: 'has turned urgent messages off',
 };
+
+/** A group that a webhook pages. `afterMinutes` is counted from the first page. `by` lists the kinds of the contact methods that work. */
+export const CoverageLevel = nested({
+  group: text,
+  afterMinutes: count,
+  people: listOf(nested({ nick: text, by: listOf(text), why: optional(PagingObstacle) })),
+});
+
+/** Describes when a group is paged, as in `at once, @oncall`, and how each of its members is reached. */
+export function formatLevel({
+  group,
+  afterMinutes,
+  people,
+}: Of<typeof CoverageLevel>): readonly [when: string, whom: string] {
+  const whom = people.map(({ nick, by, why }) => `${nick} ${why ? OBSTACLES[why] : `by ${by.join(' and ')}`}`);
+  return [`${afterMinutes > 0 ? `after ${afterMinutes} min` : 'at once'}, @${group}`, whom.join('; ') || 'nobody'];
+}
 
 /**
  * A reason why the next alert of the webhook `sender` would not wake those on call. It is a problem if the alert would be

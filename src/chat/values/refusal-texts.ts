@@ -385,6 +385,8 @@ export const REFUSAL_TEXTS = {
       hinted(`${nick} pages @${name}; an admin must turn that off first`, `/webhook alerts ${nick} off does it`),
     'webhook-pages-nobody': (nick: string) =>
       hinted(`the alerts of ${nick} page nobody`, `/webhook alerts ${nick} GROUP changes that`),
+    'webhook-is-snoozed': (nick: string) =>
+      hinted(`all alerts of ${nick} are snoozed, not only this one`, `/snooze ${nick} off ends that`),
     'webhook-cannot-report': (nick: string) =>
       hinted(`${nick} cannot report alerts now`, `/webhook alerts ${nick} says why`),
     'you-are-on-call': (name: string) =>

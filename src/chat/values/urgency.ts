@@ -48,9 +48,11 @@ export type UrgencyDetails = ValuesOf<typeof URGENCY_DETAILS>;
 export type Urgency = UrgencyDetails & { readonly nick: string; readonly time: number };
 
 /** Whether somebody can still acknowledge the message. */
-export function isOpen(urgency: Pick<Urgency, 'state' | 'carrier' | 'dueAt'> | undefined): boolean {
-  const { state, carrier, dueAt } = urgency ?? {};
-  return state === 'waiting' || state === 'unanswered' || (carrier ?? dueAt) !== undefined;
+export function isOpen(urgency: Pick<Urgency, 'state' | 'revision'> | undefined): boolean {
+  const { state, revision } = urgency ?? {};
+  // A card without a revision was held or limited by the rules of 0.5.0, under which it cannot be acknowledged.
+  const pagesLater = revision !== undefined && (state === 'held' || state === 'over-allowance');
+  return state === 'waiting' || state === 'unanswered' || pagesLater;
 }
 
 /**
@@ -70,6 +72,8 @@ export function formatUrgency(
   if (state === 'unanswered') return 'unanswered';
   if (state === 'resolved') return 'resolved before anybody acknowledged it';
   if (state === 'held') return 'paged nobody: other alerts were already paging';
+  if (state === 'over-allowance' && isOpen(urgency))
+    return "not acknowledged; its sender's hourly limit delays the page";
   if (state === 'over-allowance') return 'paged nobody: too many urgent messages in this hour';
   if (state === 'no-recipient') return 'paged nobody: it mentions nobody else in this room';
   const names = (groups: readonly string[]) => groups.map((name) => `@${name}`).join(', ');

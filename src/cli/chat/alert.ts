@@ -64,7 +64,7 @@ export function reportOf(
 
 /**
  * Finds the log position of the card (the message) that shows an urgent alert. The alert may have reused an earlier card.
- * @throws ExitError unless the alert has started to page somebody
+ * @throws ExitError if the card has no state that applies to this alert
  */
 export async function positionOfEscalation(
   { session, inTime }: UserSession,
@@ -80,8 +80,9 @@ export async function positionOfEscalation(
   if (!open) throw nobodyPaged('it is resolved already, or too many alerts are open');
   const card = await inTime(session.messageAt(room, open.index));
   if (card?.type === 'error') throw unknown(card.message);
-  // A reused card may still carry the escalation of an earlier firing, so check that the escalation began after this alert opened.
-  if (!card?.urgency || card.urgency.time < open.since)
+  const { state, revision, time = 0 } = card?.urgency ?? {};
+  // A state with a revision holds for all alerts of the card. Under the rules of 0.5.0, it may be that of an earlier firing.
+  if (!card || ((!revision || state === 'resolved') && time < open.since))
     throw nobodyPaged('it joined an alert message that was already firing');
   return card.position;
 }

@@ -1,7 +1,9 @@
 /** Commands that manage bots and webhooks. A new token or URL goes to standard output without other text. */
+import { queryOf } from '../../chat/api/queries';
 import type { Severity } from '../../chat/values/alerts';
-import { MAX_HEARTBEAT_SECONDS, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
+import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
+import { parseMinutes } from '../../client/commands/on-call';
 import type { InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
 import { dateOf, parseInterval } from '../../client/text/dates';
@@ -24,6 +26,7 @@ interface AlertFlags extends SessionFlags {
   readonly group?: string | false;
   readonly severity?: Severity;
   readonly heartbeat?: string | false;
+  readonly expiry?: string;
 }
 
 /** The highest numeric suffix to try when looking for a free nick for a webhook that was added without --name. */
@@ -97,19 +100,48 @@ export async function setBudget(nick: string, budget: 'own' | 'owner', flags: Se
   printResult(flags, { nick, budget }, `${nick} ${text}`);
 }
 
-/** Changes the alert settings of a bot or webhook that the flags name, and prints all of them. */
+/** Changes the alert settings of a bot or webhook that the flags name, and prints all of them with its coverage. */
 export function setAlerts(nick: string, flags: AlertFlags): Promise<void> {
   const seconds = flags.heartbeat === undefined ? undefined : secondsOf(flags.heartbeat);
-  return asMember(targetOf(flags), flags, 'command', async ({ session, done, query }) => {
+  const minutes = flags.expiry === undefined ? undefined : minutesOf(flags.expiry, MIN_EXPIRY_MINUTES);
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done, query, inTime }) => {
     const [before] = (await query('alert-settings', { nick })).rows;
     const { group = before?.group ?? false, severity = before?.severity ?? 'critical' } = flags;
     if (flags.severity && group === false) throw usageError('--severity needs --group');
     if ((flags.group ?? flags.severity) !== undefined)
       await done(session.post({ type: 'set-alert-group', nick, group: group === false ? undefined : group, severity }));
     if (seconds !== undefined) await done(session.post({ type: 'set-heartbeat', nick, seconds }));
+    if (minutes !== undefined) await done(session.post({ type: 'set-alert-expiry', nick, minutes }));
     const settings = await query('alert-settings', { nick });
-    printResult(flags, { nick, ...settings.rows[0] }, `${nick}: ${answerLines(settings).join('; ')}`);
+    // This query may fail without failing the command, because servers refuse it until all of them are upgraded.
+    const answer = await inTime(session.sendQuery(queryOf('coverage', { nick })));
+    const coverage = answer.type === 'answer' && answer.rows.length > 0 ? answer : undefined;
+    const lines = [`${nick}: ${answerLines(settings).join('; ')}`, ...(coverage ? answerLines(coverage) : [])];
+    printResult(flags, { nick, ...settings.rows[0], coverage: coverage?.rows[0] }, lines.join('\n'));
   });
+}
+
+/** Opens the maintenance window of a bot or webhook, or ends it if `length` is `off`. */
+export function snooze(nick: string, length: string, flags: SessionFlags): Promise<void> {
+  const minutes = length === 'off' ? 0 : minutesOf(length, 1);
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'snooze-webhook', nick, minutes }));
+    const text = minutes > 0 ? `the alerts of ${nick} page nobody for ${length}` : `${nick} is not snoozed now`;
+    printResult(flags, { nick, minutes }, text);
+  });
+}
+
+export function test(nick: string, flags: SessionFlags): Promise<void> {
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'test-alert', nick }));
+    printResult(flags, { nick }, `a test alert of ${nick} is firing until somebody acknowledges it`);
+  });
+}
+
+function minutesOf(length: string, least: number): number {
+  const minutes = parseMinutes(length) ?? 0;
+  if (minutes >= least) return minutes;
+  throw usageError(`the length ${length} is not allowed; give one from ${least}m to 7d, written like 30m, 4h or 2d`);
 }
 
 function secondsOf(interval: string | false): number {

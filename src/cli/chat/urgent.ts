@@ -5,7 +5,7 @@
 import type { RowsOf } from '../../chat/api/queries';
 import { mentionedName } from '../../chat/values/mentions';
 import type { WhichRoom } from '../../chat/values/room-address';
-import { formatUrgency, type Urgency } from '../../chat/values/urgency';
+import { formatUrgency, isOpen, type Urgency } from '../../chat/values/urgency';
 import { answerLines } from '../../client/text/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { deferred } from '../../lib/deferred';
@@ -55,8 +55,8 @@ export async function followUrgent(
   answerLines(unreachable).forEach(tell);
   let told = '';
   // Do not wait if the message has paged nobody so far, so that the calling script can try another way at once.
-  const hasPaged = Boolean(message?.urgency?.called?.length);
-  while (waits && hasPaged && message?.urgency?.state === 'waiting') {
+  const hasPaged = isPaging(message?.urgency);
+  while (waits && hasPaged && message?.urgency && isOpen(message.urgency) && message.urgency.state !== 'unanswered') {
     const state = formatUrgency(message.urgency);
     if (state !== told) tell(state);
     told = state;
@@ -68,14 +68,19 @@ export async function followUrgent(
   return { index, urgency: message?.urgency, unreachable: unreachable.rows };
 }
 
+/** Whether somebody is being paged, or an alert's card is held for a page that will come. */
+function isPaging(urgency: Urgency | undefined): boolean {
+  return Boolean(urgency?.called?.length) || (urgency?.state === 'held' && isOpen(urgency));
+}
+
 /**
  * The line that reports success.
- * @throws ExitError unless somebody is being paged, or the message is acknowledged or resolved
+ * @throws ExitError unless somebody is being paged or will be, or the message is acknowledged, snoozed or resolved
  */
 export function verdictOf({ urgency }: UrgentOutcome): string {
   if (!urgency) throw new ExitError(EXIT.unanswered, 'the urgent message was deleted');
   const state = sanitizeLine(formatUrgency(urgency));
-  if (['acknowledged', 'resolved'].includes(urgency.state) || urgency.called?.length) return state;
+  if (['acknowledged', 'resolved'].includes(urgency.state) || isPaging(urgency)) return state;
   if (urgency.state === 'unanswered')
     throw new ExitError(EXIT.unanswered, 'nobody has acknowledged the urgent message within an hour');
   throw new ExitError(

@@ -1,10 +1,11 @@
 /** Commands for bots, webhooks and locks. */
 import { SEVERITIES } from '../../chat/values/alerts';
-import { MAX_HEARTBEAT_SECONDS } from '../../chat/values/limits';
+import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES } from '../../chat/values/limits';
 import { flag, text, withDefault } from '../../lib/schema';
 import { parseInterval } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, problem, queryRows, roomOnly } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
+import { parseMinutes } from './on-call';
 
 export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
   {
@@ -30,11 +31,11 @@ export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
   },
   botCommand(
     'webhook',
-    'list your webhooks; add gives an address that posts into this room; also alerts NAME [GROUP|off] [SEVERITY], heartbeat NAME [5m|off]',
+    'list your webhooks; add gives an address that posts into this room; also alerts NAME [GROUP|off] [SEVERITY], test NAME, expiry NAME 8h, heartbeat NAME [5m|off]',
   ),
   botCommand(
     'bot',
-    'list your bots; add gives the token of a new one, which starts in this room; also alerts NAME [GROUP|off] [SEVERITY]',
+    'list your bots; add gives the token of a new one, which starts in this room; also alerts NAME [GROUP|off] [SEVERITY], test NAME, expiry NAME 8h',
   ),
 ];
 
@@ -60,6 +61,13 @@ function setHeartbeat(nick: string, typed: string): Action {
       );
 }
 
+function setExpiry(name: string, nick: string, typed: string): Action {
+  const minutes = parseMinutes(typed) ?? 0;
+  return minutes >= MIN_EXPIRY_MINUTES
+    ? post({ type: 'set-alert-expiry', nick, minutes })
+    : needs(`${name} expiry NAME`, `a length from ${MIN_EXPIRY_MINUTES}m to 7d, such as 8h`);
+}
+
 function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
   const action = (typed: string, _: string, room: string): Action => {
     const [verb = '', who = '', more, ...rest] = typed.split(/\s+/);
@@ -67,6 +75,8 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
     if (verb === '') return queryRows(`${name}s`);
     if (nick !== '' && !more) {
       if (verb === 'alerts' || verb === 'heartbeat') return queryRows('alert-settings', { nick });
+      if (verb === 'expiry') return queryRows('coverage', { nick });
+      if (verb === 'test') return post({ type: 'test-alert', nick });
       if (verb === 'add')
         return roomOnly(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
       if (verb === 'renew') return invite({ type, nick, room: '', renew: true });
@@ -74,13 +84,14 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
       if (verb === 'take-over') return post({ type: 'take-over-bot', nick });
     }
     if (verb === 'alerts' && more) return setAlertGroup(name, nick, bareNick(more), rest.join(' '));
+    if (verb === 'expiry' && more) return setExpiry(name, nick, more + rest.join(''));
     if (verb === 'heartbeat' && more && name === 'webhook') return setHeartbeat(nick, more + rest.join(''));
     if (verb === 'budget') {
       return more === 'own' || more === 'owner'
         ? post({ type: 'set-bot-budget', nick, own: more === 'own' })
         : needs(`${name} budget`, 'a NAME, and own or owner');
     }
-    const verbs = `add, renew, remove, alerts, ${name === 'webhook' ? 'heartbeat, ' : ''}take-over or budget`;
+    const verbs = `add, renew, remove, alerts, test, expiry, ${name === 'webhook' ? 'heartbeat, ' : ''}take-over or budget`;
     return problem(`/${name} takes ${verbs}, and a NAME`);
   };
   return { name, usage: '[add|renew|remove NAME]', help, action };

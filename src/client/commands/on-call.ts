@@ -1,7 +1,8 @@
 /** Slash commands for groups, urgent messages and alerts. */
 
-import { DEFAULT_FALLBACK_MINUTES, MAX_FALLBACK_MINUTES } from '../../chat/values/limits';
-import { type Action, bareNick, needs, post, problem, queryRows, roomOnly, say } from './actions';
+import { DEFAULT_FALLBACK_MINUTES, MAX_FALLBACK_MINUTES, MAX_SNOOZE_MINUTES } from '../../chat/values/limits';
+import { parseInterval } from '../text/dates';
+import { type Action, bareNick, inRoom, needs, post, problem, queryRows, roomOnly, say } from './actions';
 import type { CommandEntry } from './entry';
 import { takingIndex } from './messaging';
 
@@ -17,7 +18,14 @@ export const ON_CALL: readonly CommandEntry[] = [
   },
   {
     ...takingIndex('ack', (room, index) => post({ type: 'acknowledge', room, index })),
-    help: 'acknowledge an urgent message; by default the selected one, or the one that pages you',
+    help: 'acknowledge an urgent message or an alert; by default the selected one, or the one that pages you',
+  },
+  {
+    name: 'snooze',
+    usage: '[#INDEX|WEBHOOK] 4h|off',
+    help: 'page nobody for an alert, or for all alerts of a webhook, for up to 7d',
+    action: (typed, _, room) => snooze(typed, room),
+    onMessage: { title: 'Snooze alert', key: 'z', of: 'alert', start: ({ index }) => `/snooze #${index} ` },
   },
   {
     name: 'alerts',
@@ -29,6 +37,23 @@ export const ON_CALL: readonly CommandEntry[] = [
     ...takingIndex('resolve', (room, index) => post({ type: 'resolve-alert', room, index })),
     help: 'resolve the selected alert by hand; it fires again if its monitor repeats it',
     onMessage: { title: 'Resolve alert', key: 'g', of: 'alert', start: ({ index }) => `/resolve #${index}` },
+  },
+  {
+    name: 'coverage',
+    usage: '[WEBHOOK|@GROUP]',
+    help: 'show whom each webhook would page now',
+    action: (name) => queryRows('coverage', name.startsWith('@') ? { group: name } : { nick: name || undefined }),
+  },
+  {
+    name: 'health-pages',
+    usage: 'GROUP|off',
+    admins: true,
+    help: "let Synod's own problems page a group in this room; with off, they page the admins",
+    action: (typed, _, room) => {
+      if (!/^\S+$/.test(typed)) return needs('health-pages', 'a GROUP, or off');
+      if (typed === 'off') return post({ type: 'set-health-group', room: '' });
+      return roomOnly('alerts', room, (name) => post({ type: 'set-health-group', group: bareNick(typed), room: name }));
+    },
   },
   {
     name: 'allow-urgent',
@@ -60,6 +85,21 @@ export const ON_CALL: readonly CommandEntry[] = [
       ),
   },
 ];
+
+/** Parses the length of a snooze or of an expiry, such as `4h`. @returns undefined unless it is whole minutes, up to a week */
+export function parseMinutes(typed: string): number | undefined {
+  const minutes = parseInterval(typed) / 60;
+  return Number.isInteger(minutes) && minutes <= MAX_SNOOZE_MINUTES ? minutes : undefined;
+}
+
+function snooze(typed: string, room: string): Action {
+  const [, number, nick, length = ''] = /^(?:#?([1-9]\d{0,14}) +|@?([^\s#]+) +)?(\S+)$/.exec(typed) ?? [];
+  const minutes = length === 'off' ? 0 : parseMinutes(length);
+  if (minutes === undefined)
+    return needs('snooze', 'a length from 1m to 7d, or off, as in /snooze 4h or /snooze #12 2d');
+  if (nick) return post({ type: 'snooze-webhook', nick, minutes });
+  return inRoom(room, (name) => post({ type: 'snooze', room: name, index: Number(number ?? 0), minutes }));
+}
 
 function changeGroup(group: string, [verb, ...nicks]: readonly string[]): Action {
   if (verb === undefined) return queryRows('groups', { group });

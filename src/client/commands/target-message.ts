@@ -8,6 +8,7 @@ import { findCommand } from './table';
 export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
 export const NOTHING_TO_ACKNOWLEDGE = 'no urgent message waits for you';
 export const NO_ALERT = 'select a firing alert, or give its number, as in /resolve #12; /alerts lists them';
+export const NO_CARD_TO_SNOOZE = 'select an alert, or give its number, as in /snooze #12 4h; /alerts lists them';
 export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 
 /** What a client must provide about a room's displayed messages. */

@@ -1,6 +1,6 @@
 /** How the terminal and the web app name people. */
 
-import { clockOf, clockOrDateOf, formatDay } from '#local-times';
+import { clockOf, clockOrDateOf, dateTimeOf, formatDay } from '#local-times';
 import type { Profile } from '../../chat/features/profiles/profiles';
 import { simplify } from '../../chat/values/display-names';
 import { fold, isConversation, nicksIn, roomLabel } from '../../chat/values/names';
@@ -115,11 +115,14 @@ export function urgencyText(
 ): string {
   const { urgent, urgency, deleted, alert } = message;
   if (deleted || !urgency) return urgent && !deleted ? 'urgent' : '';
-  const { called = [], byPerson, nick, time } = urgency;
-  // An alert that fires again reuses its card, but the acknowledgement of the previous firing no longer applies.
-  if (alert?.state === 'firing' && (urgency.state === 'resolved' || (byPerson && time < alert.since))) return '';
-  if (byPerson)
-    return `urgent · acknowledged by ${nameOf(profiles, { nick, author: byPerson })}, ${clockOrDateOf(time, now)}`;
+  const { state, called = [], byPerson, nick, time, until, dueAt, revision } = urgency;
+  // An alert that fires again reuses its card. Under the rules of 0.5.0, which have no revisions, it then lost its owner.
+  if (alert?.state === 'firing' && (state === 'resolved' || (byPerson && !revision && time < alert.since))) return '';
+  const momentOf = (at: number) => (isSameDay(at, now) ? clockOf(at) : dateTimeOf(at));
+  const owner = byPerson && nameOf(profiles, { nick, author: byPerson });
+  if (until) return `urgent · snoozed by ${owner} until ${momentOf(until)}`;
+  if (owner) return `urgent · acknowledged by ${owner}, ${clockOrDateOf(time, now)}`;
+  if (dueAt) return `urgent · not acknowledged; pages at ${momentOf(dueAt)}`;
   const known = called.length <= MAX_NAMED_RECIPIENTS ? called.flatMap((person) => profiles?.of(person) ?? []) : [];
   const names = known.map((one) => nameOf(profiles, whoOf(one))).join(', ');
   return `urgent · ${formatUrgency(urgency, known.length === called.length ? names : undefined)}`;

@@ -2,6 +2,7 @@
 
 import { isConversation, isGroup, nicksIn } from '../../chat/values/names';
 import { clipped } from '../../chat/values/text';
+import { revisionOf } from '../session/acknowledgement';
 import type { MessageEvent } from '../session/events';
 import { linkTo } from './history-location';
 import { plainOf } from './markdown';
@@ -25,6 +26,8 @@ export interface Note {
   readonly link: string;
   /** Set if the notification is a page for an urgent message. Each escalation step has its own tag. */
   readonly isUrgent?: true;
+  /** For the page of an alert: the revision that its Acknowledge button names. */
+  readonly revision?: number | undefined;
 }
 
 /** The push payload for the service worker: a notification to show, or the tags of notifications to close. */
@@ -64,6 +67,6 @@ export function noteOf(message: MessageEvent, reader: string, isReminder = false
     room: clipped(room, TITLE_UNITS),
     index,
     link: position > 0 && link.length <= LINK_UNITS ? link : '',
-    ...(isUrgent && { isUrgent }),
+    ...(isUrgent && { isUrgent, revision: revisionOf(message) }),
   };
 }

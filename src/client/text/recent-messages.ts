@@ -1,6 +1,7 @@
 /** A cache of recent messages for the IRC gateway and line-based clients, which need it to quote or edit earlier messages. */
 
 import { fold } from '../../chat/values/names';
+import type { ByName, WhichMessage } from '../../chat/values/room-address';
 import { clipped } from '../../chat/values/text';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/log-events';
@@ -27,7 +28,7 @@ export class RecentMessages {
     if (event.type === 'message') {
       if (this.messages.length >= 2 * this.max) this.messages = this.messages.slice(this.max);
       this.messages.push(truncated(event));
-    } else if (changesText(event)) {
+    } else if (changesText(event) || event.event === 'urgency') {
       this.messages = this.messages.map((message) =>
         message.roomId === event.roomId ? truncated(afterLater(message, event)) : message,
       );
@@ -40,6 +41,10 @@ export class RecentMessages {
   /** The cached message that a reply, edit or reaction refers to. */
   targetOf(event: MessageEvent | RoomEvent): MessageEvent | undefined {
     return this.messages.findLast((message) => message.index === event.target && message.roomId === event.roomId);
+  }
+
+  find({ room, index }: ByName<WhichMessage>): MessageEvent | undefined {
+    return this.messages.findLast((message) => message.index === index && fold(message.room) === fold(room));
   }
 
   /** Returns the room's last message that was not deleted. With `author`, only that person's messages are considered. */

@@ -33,7 +33,7 @@ import type { Caller } from '../http/callers';
 import { fail, HttpError } from '../http/error';
 import { type JsonSchema, objectOf } from '../http/json-schema';
 import { detailsOf, orThrow } from '../http/responses';
-import { acknowledgementDetails, postDetails } from './post-details';
+import { acknowledgementDetails, alertDetails, postDetails } from './post-details';
 import { MESSAGES, PROBLEM, RESULTS, Urgency } from './results';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -150,7 +150,9 @@ const URGENCY = { urgency: optional(Urgency), incomplete: optional(flag) };
 
 function publicCommand({ type, summary }: (typeof PUBLIC_COMMANDS)[number]): Operation {
   if (type === 'lock' || type === 'renew') return command(formOf(type), summary, CLAIM, claimOf);
-  if (type === 'acknowledge') return command(formOf(type), summary, URGENCY, acknowledgementDetails);
+  if (['acknowledge', 'acknowledge-alerts', 'snooze'].includes(type))
+    return command(formOf(type), summary, URGENCY, acknowledgementDetails);
+  if (type === 'alert') return command(formOf(type), summary, { index: optional(count), ...URGENCY }, alertDetails);
   return command(formOf(type), summary, {}, type === 'unlock' ? forgetClaim : undefined);
 }
 

@@ -1,8 +1,9 @@
 /**
- * Computes the extra fields in the responses to `post` and `acknowledge`, such as the list of recipients who cannot be reached. The fields
+ * Computes the extra fields in the responses to `post`, `alert` and `acknowledge`, such as the recipients who cannot be reached. The fields
  * are queried after the command is committed, so a failed query must not fail the request.
  */
 
+import type { AlertReport } from '../../chat/values/alerts';
 import { type Card, textOfCards } from '../../chat/values/cards';
 import { leadingName } from '../../chat/values/mentions';
 import { isConversation } from '../../chat/values/names';
@@ -41,6 +42,16 @@ export async function pagedHeader(caller: Caller, position: number): Promise<Rec
 export async function acknowledgementDetails(caller: Caller, { room, index }: Values): Promise<object> {
   const urgency = await inTime(caller, caller.session.urgencyOf(room as string, index as number));
   return urgency ? { urgency } : { incomplete: true };
+}
+
+/** Tells the sender of an urgent report which card shows its first firing alert, and whether that card pages, waits or is owned. */
+export async function alertDetails(caller: Caller, values: Values): Promise<object> {
+  const { room, alerts, urgent } = values as AlertReport & { room: string };
+  const key = alerts.find(({ state }) => state === 'firing')?.key;
+  if (!urgent || key === undefined) return {};
+  const open = await inTime(caller, caller.session.query('alerts', { room, key }));
+  const index = open?.find(({ sender }) => sender === caller.session.nick)?.index;
+  return index ? { index, ...(await acknowledgementDetails(caller, { room, index })) } : { incomplete: true };
 }
 
 /** A posted message's index within its room. Asks the server if the index is not cached, as for a retried request. */

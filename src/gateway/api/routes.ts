@@ -16,7 +16,7 @@ import { streamEvents } from './events';
 import { openApiDocument } from './openapi';
 import { keyOf, OPERATIONS, type Operation } from './operations';
 import { upload, uploadPicture } from './upload';
-import { postWebhook, webhookError } from './webhooks';
+import { postWebhook, testWebhook, webhookError } from './webhooks';
 
 const NO_TOKEN: Problem = {
   code: 'bad-token',
@@ -51,9 +51,10 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
   return new Hono<{ Bindings: Bindings }>()
     .all('/hooks/*', ({ req, env }) => {
       if (req.method !== 'POST') return wrongMethod(['POST']);
-      // Senders written for Discord append a path segment after the token, which is ignored.
-      const [, , token = ''] = req.path.split('/');
-      const post = (request: PendingRequest) => callers.serve(token, request, (caller) => postWebhook(request, caller));
+      // Senders written for Discord append a path segment after the token, so any other than `test` is ignored.
+      const [, , token = '', suffix] = req.path.split('/');
+      const serve = suffix === 'test' ? testWebhook : postWebhook;
+      const post = (request: PendingRequest) => callers.serve(token, request, (caller) => serve(request, caller));
       return requests.run(env, post, (why) => problem(webhookError(why)));
     })
     .all('/v2/enqueue', ({ req, env }) => {

@@ -91,6 +91,13 @@ function* converted(
   };
 }
 
+/** Fires the webhook's test alert, whatever the request's body is. @throws HttpError */
+export async function testWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
+  await readBody(request, caller, MAX_WEBHOOK_BYTES);
+  request.markSubmitted();
+  return confirmation(request, caller, '', orThrow(await caller.session.post({ type: 'test-alert', nick: '' })));
+}
+
 /** Treats an empty message as a heartbeat. @throws HttpError 400 unless the webhook expects heartbeats */
 async function postHeartbeat(request: PendingRequest, { session }: Caller): Promise<AckEvent> {
   request.markSubmitted();

@@ -2,14 +2,14 @@
 
 import { fold, isConversation, isGroup, NOTICE_SENDER_NICK, nicksIn } from '../../chat/values/names';
 import { clipped } from '../../chat/values/text';
-import { formatUrgency } from '../../chat/values/urgency';
+import { formatUrgency, isOpen } from '../../chat/values/urgency';
 import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';
 import { splitLine } from '../../client/text/irc';
 import type { Author } from '../../client/text/names';
 import type { RecentMessages } from '../../client/text/recent-messages';
-import { toDate } from '../../lib/format';
+import { counted, toDate } from '../../lib/format';
 import type { GatewayCache } from './cache';
 import { MAX_LINES } from './capabilities';
 import { idOfEvent, idOfMessage } from './ids';
@@ -237,8 +237,10 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
       if (event.state === 'unanswered' || event.state === 'resolved') return [];
       if (event.state === 'waiting' && !event.called?.includes(me.author ?? 0)) return [];
       const quoted = quotationFor(event, recipient);
-      if (event.state !== 'waiting') return [asText(`${quoted}urgent message ${formatUrgency(event)}`)];
-      return [asText(`${me.nick}: ${quoted}this is urgent; answer with /quote ACKNOWLEDGE ${target} ${event.target}`)];
+      const advice = acknowledgementAdvice(target, event.target ?? 0, event.revision);
+      const more = event.more ? `, with ${counted(event.more, 'more alert')} on other cards` : '';
+      if (event.state === 'waiting') return [asText(`${me.nick}: ${quoted}this is urgent${more}; ${advice}`)];
+      return [asText(`${quoted}urgent message ${formatUrgency(event)}${isOpen(event) ? `; ${advice}` : ''}`)];
     }
     case 'room-deleted':
       return [line('KICK', target, me.nick, eventText(event))];
@@ -249,6 +251,11 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     default:
       return [asText()];
   }
+}
+
+/** Tells how to acknowledge a message. The command names a card's revision, so that it covers no alert that joins later. */
+export function acknowledgementAdvice(target: string, index: number, revision: number | undefined): string {
+  return `answer with /quote ACKNOWLEDGE ${target} ${index}${revision ? ` ${revision}` : ''}`;
 }
 
 /** The TAGMSG that says a user has started or stopped typing. */

@@ -3,21 +3,24 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
-import { type Command, needsConfirmation } from '../../chat/api/commands';
+import { type Command, type CommandOf, needsConfirmation } from '../../chat/api/commands';
 import { queryOf, type RowsOf } from '../../chat/api/queries';
 import { isPaused } from '../../chat/features/settings/quiet-hours';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings/settings';
 import { fold, isConversation } from '../../chat/values/names';
 import { type Level, usualLevel } from '../../chat/values/notification-levels';
+import type { ByName, WhichMessage } from '../../chat/values/room-address';
 import { say } from '../../client/commands/actions';
 import { isCommand } from '../../client/commands/input';
 import { diskEventsListedIn, effectOf, NO_DISK_EVENT_LISTED, reviewBefore } from '../../client/commands/people';
 import { withStatusEnd } from '../../client/commands/settings';
 import {
   type DisplayedMessages,
+  NO_CARD_TO_SNOOZE,
   NOTHING_TO_ACKNOWLEDGE,
   withTargetMessage,
 } from '../../client/commands/target-message';
+import { acknowledgementOf, revisionOf } from '../../client/session/acknowledgement';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import {
   type ClientEvent,
@@ -190,8 +193,12 @@ class Headless {
     if (action.type === 'invite') this.confirming = undefined;
     switch (action.type) {
       case 'command':
-        if (action.command.type === 'acknowledge' && action.command.index === 0)
-          return this.acknowledgeEscalation(origin);
+        // A JSON request is sent as it is, because a program may not have read the card's latest revision yet.
+        if (
+          (action.command.type === 'acknowledge' || action.command.type === 'snooze') &&
+          (text.startsWith('/') || action.command.index === 0)
+        )
+          return this.respond(action.command, origin);
         if (action.command.type === 'acknowledge-incidents' && this.options.input.isTTY)
           return this.acknowledgeListed(origin);
         // Joining a room that the user is already in logs no event, so print a notice that the current room has changed.
@@ -257,16 +264,27 @@ class Headless {
   }
 
   /**
-   * Handles `/ack` without a number. It acknowledges the oldest urgent message that is still paging the user or, if
-   * there is none, the oldest one that nobody has acknowledged.
+   * Handles `/ack` and `/snooze`, which cover what was printed of a card. Without a number, they apply to the oldest urgent
+   * message that is still paging the user or, if there is none, to the oldest one that nobody has acknowledged.
    */
-  private acknowledgeEscalation(origin: Origin): void {
+  private respond(command: ByName<CommandOf<'acknowledge' | 'snooze'>>, origin: Origin): void {
+    const postFor = ({ room, index }: ByName<WhichMessage>) => {
+      const revision = revisionOf(this.recent.find({ room, index }));
+      this.post(
+        command.type === 'snooze'
+          ? { ...command, room, index, revision }
+          : acknowledgementOf({ room, index }, revision),
+        origin,
+      );
+    };
+    if (command.index > 0) return postFor(command);
+    const none = command.type === 'snooze' ? NO_CARD_TO_SNOOZE : NOTHING_TO_ACKNOWLEDGE;
     this.client.queryQuietly(queryOf('urgent-messages'), (answer) => {
       if (answer.type === 'error') return this.onError(errorEvent(answer.code, answer.message, origin));
       const rows = (answer.type === 'answer' ? answer.rows : []) as RowsOf<'urgent-messages'>;
       const escalation = rows.find(({ state }) => state === 'waiting') ?? rows[0];
-      if (escalation) this.post({ type: 'acknowledge', room: escalation.room, index: escalation.index }, origin);
-      else this.onError(errorEvent('bad-input', NOTHING_TO_ACKNOWLEDGE, origin));
+      if (escalation) postFor(escalation);
+      else this.onError(errorEvent('bad-input', none, origin));
     });
   }
 

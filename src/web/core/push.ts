@@ -4,6 +4,7 @@
  */
 
 import { fold } from '../../chat/values/names';
+import { acknowledgementOf } from '../../client/session/acknowledgement';
 import type { RoomEvent } from '../../client/session/events';
 import { isSafariEndpoint, type Note } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';
@@ -67,8 +68,8 @@ export function start(chat: Chat): void {
 
 /** Sends the acknowledgements that the service worker saved when the user pressed the button of a notification. */
 function acknowledgeSaved(chat: Chat): void {
-  const send = async (message: Pick<Note, 'room' | 'index'>) => {
-    const outcome = await chat.requests.post({ type: 'acknowledge', ...message });
+  const send = async (message: Pick<Note, 'room' | 'index' | 'revision'>) => {
+    const outcome = await chat.requests.post(acknowledgementOf(message, message.revision));
     if (outcome.type === 'error') chat.act((model) => errorNotice(model, `not acknowledged: ${outcome.message}`));
   };
   // Ignore errors: a browser that blocks the Cache API has no service worker either, so nothing was saved.

@@ -9,12 +9,12 @@ import type { Note } from '../../client/text/notifications';
 
 export const ACKNOWLEDGEMENTS_CACHE = 'acknowledgements';
 
-type Message = Pick<Note, 'room' | 'index'>;
+type Message = Pick<Note, 'room' | 'index' | 'revision'>;
 
 /** Saves an acknowledgement for the next tab to send. `now` is the current time in milliseconds since the epoch. */
-export async function saveAcknowledgement({ tag, room, index }: Note, now: number): Promise<void> {
+export async function saveAcknowledgement({ tag, room, index, revision }: Note, now: number): Promise<void> {
   const cache = await caches.open(ACKNOWLEDGEMENTS_CACHE);
-  await cache.put(tag, new Response(JSON.stringify({ room, index, time: now })));
+  await cache.put(tag, new Response(JSON.stringify({ room, index, revision, time: now })));
 }
 
 /**
@@ -25,8 +25,8 @@ export async function sendAcknowledgements(now: number, send: (message: Message)
   if (!(await caches.has(ACKNOWLEDGEMENTS_CACHE))) return;
   const cache = await caches.open(ACKNOWLEDGEMENTS_CACHE);
   for (const key of await cache.keys()) {
-    const { room, index, time = 0 } = (await (await cache.match(key))?.json()) ?? {};
-    if (now - time < URGENT_REPEAT_MS) await send({ room, index });
+    const { room, index, revision, time = 0 } = (await (await cache.match(key))?.json()) ?? {};
+    if (now - time < URGENT_REPEAT_MS) await send({ room, index, revision });
     await cache.delete(key);
   }
 }

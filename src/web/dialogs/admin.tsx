@@ -4,6 +4,7 @@ import { MAX_INVITATIONS } from '../../chat/values/limits';
 import { ChannelsForAdmins } from './channels';
 import { useHealth } from './cluster';
 import { Select } from './controls';
+import { CoverageForAdmins } from './coverage';
 import { DialogLink, Group, Placeholder } from './layout';
 import { Waiting } from './people';
 import { useDialogContext, useRows } from './queries';
@@ -20,6 +21,7 @@ export function Admin() {
       <Waiting />
       <Group title="Servers and backups">{summary ? <DialogLink to="servers" {...summary} /> : <Placeholder />}</Group>
       <ChannelsForAdmins />
+      <CoverageForAdmins />
       <Group title="People">
         <DialogLink to="accounts" detail="Remove somebody, change a role, or help with signing in" />
         <DialogLink to="invite" detail="A colleague, or a customer as a guest of one room" />

@@ -9,6 +9,7 @@ import { formatDuration } from '../../lib/format';
 import { momentOf } from '../view/day';
 import { useAnswer } from '../view/use-answer';
 import { Select } from './controls';
+import { WebhookPaging } from './coverage';
 import { formatRefusalMessage } from './format';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
@@ -41,6 +42,7 @@ export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings
     <>
       <DialogHeader icon={isWebhook ? 'link' : 'bot'} title={nick} />
       <PagedGroup {...{ nick, person, settings }} />
+      <WebhookPaging nick={nick} person={person} />
       {isWebhook && <Heartbeat {...{ nick, person, settings }} />}
     </>
   );
@@ -52,7 +54,7 @@ function PagedGroup({ person, settings: { group = '', severity } }: Props) {
   const set = (name: string, from: Severity) =>
     requests.post({ type: 'set-alert-group', nick: person, group: name || undefined, severity: from });
   return (
-    <Group title="Urgent alerts" hint="Such an alert pages the group until it is acknowledged or resolved.">
+    <Group title="Urgent alerts" hint="Such an alert pages the group until it is acknowledged, snoozed or resolved.">
       <Select
         title="Group to page"
         detail={groups?.length === 0 ? 'An admin can create one under Groups and on-call' : ''}

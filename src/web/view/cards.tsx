@@ -4,6 +4,7 @@ import type { RenderableProps } from 'preact';
 import type { AlertStatus } from '../../chat/values/alerts';
 import type { Card, CardColor } from '../../chat/values/cards';
 import { window } from '../../client/commands/actions';
+import { revisionOf } from '../../client/session/acknowledgement';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { hostOf } from '../../client/text/links';
@@ -13,12 +14,15 @@ import { counted } from '../../lib/format';
 import { alertView, isTextOnly, type OpenAlert, partOf } from '../../ui/cards';
 import type { DisplayedMessage, PastEntry } from '../../ui/room-model';
 import type { Chat } from '../core/chat';
+import type { Choice } from '../core/choice';
 import type { Pane } from '../core/drafts';
 import { Icon, type IconName } from '../core/icon';
 import { addStyles } from '../core/styles';
 import styles from '../styles/cards.css';
 import { Blocks } from './markdown';
+import { opensMenu } from './menu';
 import { showThread } from './message-menu';
+import { SNOOZE_LENGTHS } from './snooze-lengths';
 import { UrgentState } from './urgent';
 
 export { updateLinked } from '../../ui/linked-messages';
@@ -132,6 +136,7 @@ function AlertCard(
               message={message}
               which={posted && { room: chat.model.current.name, index: posted.index }}
             />
+            {posted?.urgency?.revision && isFiring && <SnoozeButton chat={chat} message={posted} title={title} />}
             {posted && isFiring && <ResolveButton chat={chat} index={posted.index} title={title} />}
           </span>
         </Body>
@@ -147,6 +152,31 @@ export function State({ color, word }: { color: CardColor; word: string }) {
       <Icon name={SIGNS[color] ?? 'alert'} />
       <span>{word}</span>
     </b>
+  );
+}
+
+function SnoozeButton({ chat, message, title = '' }: { chat: Chat; message: MessageEvent; title: string | undefined }) {
+  const { name: room, preview } = chat.model.current;
+  if (preview) return null;
+  // The menu keeps the revision that was shown when it opened, so it covers no alert that joins the card behind it.
+  const choice = (label: string, minutes: number): Choice => ({
+    icon: minutes > 0 ? 'moon' : 'bell',
+    label,
+    act: () => chat.post({ type: 'snooze', room, index: message.index, minutes, revision: revisionOf(message) }),
+  });
+  const choices = () => [
+    ...SNOOZE_LENGTHS.map(([minutes, length]) => choice(`For ${length}`, minutes)),
+    ...(message.urgency?.until ? [choice('End the snooze', 0)] : []),
+  ];
+  return (
+    <button
+      type="button"
+      class="snooze"
+      aria-label={`Snooze: ${sanitizeLine(title)}`}
+      onClick={opensMenu(chat, 'Snooze', choices)}
+    >
+      Snooze
+    </button>
   );
 }
 

@@ -1,7 +1,7 @@
 /** The commands, the queries and the timed work of paging for alerts (ADR 100). "Webhook" includes bots. */
 
 import { formatDuration } from '../../../lib/format';
-import { count, countFrom, countTo, listOf, nameOrId, nested, optional, text, withDefault } from '../../../lib/schema';
+import { count, countFrom, countTo, listOf, nameOrId, optional, text, withDefault } from '../../../lib/schema';
 import type { Application, Request } from '../../rules/application';
 import { OwnBudgets } from '../../rules/budgets';
 import { UrgentMessages } from '../../rules/escalations';
@@ -35,9 +35,10 @@ import { messageKey } from '../../state/table';
 import { groupNamed, groupNumbered, type UserGroup } from '../../state/user-groups';
 import { Severity } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
-import { OBSTACLES, PagingObstacle } from '../../values/coverage';
+import { CoverageLevel, formatLevel } from '../../values/coverage';
 import { Name, type PersonRef } from '../../values/ids';
 import { MAX_SNOOZE_MINUTES, MIN_EXPIRY_MINUTES, MINUTE_MS } from '../../values/limits';
+import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
 import { isMailMethod } from '../notifications/push';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
@@ -86,9 +87,12 @@ const snooze = roomCommand(
     const { application, state, person } = request;
     const card = cardToAnswer(request, room, index);
     if ('code' in card) return card;
-    if (!snoozeCard(application, person, card, revision ?? state.position, snoozeEnd(application, minutes)))
-      return minutes > 0 ? refuse('alert-pages-nobody', index) : undefined;
-    const what = `an alert of ${senderName(state, card.author)} (message ${index} in its room)`;
+    const sender = senderName(state, card.author);
+    if (!snoozeCard(application, person, card, revision ?? state.position, snoozeEnd(application, minutes))) {
+      if (minutes > 0) return refuse('alert-pages-nobody', index);
+      return state.table(PagingSettings).of(String(card.author)).snooze && refuse('webhook-is-snoozed', sender);
+    }
+    const what = `an alert of ${sender} (message ${index} in its room)`;
     tellOnCall(application, card.author, person, snoozeNotice(person, what, minutes));
   },
 ).publish('page nobody for the alerts on a card for some minutes, up to a week; 0 ends the snooze');
@@ -245,26 +249,20 @@ export function forgetPages(state: ChatState): void {
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
-/** `afterMinutes` is counted from the first page. `by` lists the kinds of the contact methods that work. */
-const LEVEL = nested({
-  group: text,
-  afterMinutes: count,
-  people: listOf(nested({ nick: text, by: listOf(text), why: optional(PagingObstacle) })),
-});
-
 const coverage = query('coverage', {
   ...SINCE,
   summary:
     'whom each bot or webhook that you may know would page now; or the one with a name, or those that page a group',
   args: { nick: optional(nameOrId), group: optional(Name) },
   row: {
-    ...{ sender: text, severity: Severity, expiryMinutes: count, levels: listOf(LEVEL), gap: optional(text) },
+    ...{ sender: text, severity: Severity, expiryMinutes: count, levels: listOf(CoverageLevel), gap: optional(text) },
     ...{ snoozedBy: optional(text), snoozedUntil: optional(count) },
   },
   advice: 'give the name of a webhook',
   answer: (context, { nick, group: name }) => {
     const { state, actor } = context;
-    const wanted = nick === undefined ? undefined : (findPerson(state, nick)?.number ?? -1);
+    const wanted =
+      nick === NOTICE_SENDER_NICK ? 0 : nick === undefined ? undefined : (findPerson(state, nick)?.number ?? -1);
     const isVisible = (author: number) =>
       author === 0 ? state.actsAsAdmin(actor) : !('code' in visibleWebhook(context, author));
     const rules = state.table(AlertGroups).rows();
@@ -275,14 +273,17 @@ const coverage = query('coverage', {
     return rows.filter(({ levels }) => name === undefined || levels.some(({ group }) => group === paged));
   },
   format: (rows, _, dateOf) =>
-    rows.flatMap(({ sender, severity, levels, gap, snoozedBy, snoozedUntil = 0 }) => [
-      `${sender} pages from ${severity} on${snoozedBy ? `; snoozed by ${snoozedBy} until ${dateOf(snoozedUntil, true)}` : ''}`,
-      ...levels.map(({ group, afterMinutes, people }) => {
-        const whom = people.map(({ nick, by, why }) => `${nick} ${why ? OBSTACLES[why] : `by ${by.join(' and ')}`}`);
-        return `  ${afterMinutes > 0 ? `after ${afterMinutes} min` : 'at once'}, @${group}: ${whom.join('; ') || 'nobody'}`;
-      }),
-      ...(gap ? [`  gap: ${gap}`] : []),
-    ]),
+    rows.length === 0
+      ? ['found no webhook or bot that pages a group']
+      : rows.flatMap(({ sender, severity, expiryMinutes, levels, gap, snoozedBy, snoozedUntil = 0 }, at) => {
+          const snoozed = snoozedBy ? `; snoozed by ${snoozedBy} until ${dateOf(snoozedUntil, true)}` : '';
+          const expiry = formatDuration(expiryMinutes * MINUTE_MS);
+          const head = `${sender} pages from ${severity} on; acknowledgements last ${expiry}${snoozed}`;
+          // Many webhooks page the same people, who are then listed only after the last of them.
+          if (!gap && JSON.stringify(levels) === JSON.stringify(rows[at + 1]?.levels)) return head;
+          const lines = levels.map((level) => `  ${formatLevel(level).join(': ')}`);
+          return [head, ...lines, ...(gap ? [`  gap: ${gap}`] : [])];
+        }),
 });
 
 function rowOf(state: ChatState, { author, group, severity }: { author: number; group: number; severity: Severity }) {

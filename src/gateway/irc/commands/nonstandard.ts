@@ -5,11 +5,13 @@ import { LEVELS } from '../../../chat/values/notification-levels';
 import { formatUrgency } from '../../../chat/values/urgency';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { parseInput } from '../../../client/commands/input';
+import { acknowledgementOf } from '../../../client/session/acknowledgement';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
 import { plain } from '../../../client/text/irc';
 import type { Connection } from '../connection';
 import { parseTags } from '../message';
 import { ERR } from '../numerics';
+import { acknowledgementAdvice } from '../relay';
 import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './handler';
 
 export const NONSTANDARD_COMMANDS: Commands = {
@@ -18,7 +20,11 @@ export const NONSTANDARD_COMMANDS: Commands = {
     run: devices,
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
-  ACKNOWLEDGE: { help: 'ACKNOWLEDGE #room|nick number: acknowledge an urgent message', min: 2, run: acknowledge },
+  ACKNOWLEDGE: {
+    help: 'ACKNOWLEDGE #room|nick number [revision]: acknowledge an urgent message',
+    min: 2,
+    run: acknowledge,
+  },
   LEVEL: {
     help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the terminal and the web app',
     run: level,
@@ -82,14 +88,18 @@ async function inbox(connection: Connection): Promise<void> {
 }
 
 /** Acknowledges an urgent message. The resulting room event is the reply. If the message needs no acknowledgement, a notice says so. */
-async function acknowledge(connection: Connection, { params: [target = '', number = ''] }: Call): Promise<void> {
-  if (!/^[1-9]\d{0,14}$/.test(number)) return connection.notice('Usage: ACKNOWLEDGE #room|nick number');
+async function acknowledge(connection: Connection, { params: [target = '', ...numbers] }: Call): Promise<void> {
+  if (!/^[1-9]\d{0,14}( [1-9]\d{0,14})?$/.test(numbers.join(' ')))
+    return connection.notice('Usage: ACKNOWLEDGE #room|nick number [revision]');
   const room = roomOrNickIn(target);
-  const index = Number(number);
+  const [index = 0, revision] = numbers.map(Number);
   const before = await connection.session.urgencyOf(room, index);
   if (before?.state === 'acknowledged' || before?.state === 'resolved')
     return connection.notice(`that message was already ${formatUrgency(before)}`);
-  const outcome = await connection.session.post({ type: 'acknowledge', room, index });
+  // Without a revision only the alerts that have paged are covered, and those of a card that is still held have not.
+  if (!revision && before?.state !== 'waiting' && before?.revision)
+    return connection.notice(`that card has not paged yet; ${acknowledgementAdvice(target, index, before.revision)}`);
+  const outcome = await connection.session.post(acknowledgementOf({ room, index }, revision));
   if (outcome.type === 'error') connection.notice(outcome.message);
 }
 

@@ -1,0 +1,16 @@
+/** Builds the command that acknowledges a message. For an alert's card it covers only what the person was shown (ADR 100). */
+
+import type { ByName, WhichMessage } from '../../chat/values/room-address';
+import type { MessageEvent } from './events';
+
+/** The revision of a card as it is displayed. Other messages have none, and neither do cards from before 0.6.0. */
+export function revisionOf(message: Pick<MessageEvent, 'alert' | 'urgency'> | undefined): number | undefined {
+  return Math.max(message?.alert?.revision ?? 0, message?.urgency?.revision ?? 0) || undefined;
+}
+
+/** Without a revision, the servers take the acknowledgement of a card to cover the alerts that it has paged for. */
+export function acknowledgementOf({ room, index }: ByName<WhichMessage>, revision: number | undefined) {
+  return revision
+    ? ({ type: 'acknowledge-alerts', room, index, revision } as const)
+    : ({ type: 'acknowledge', room, index } as const);
+}
