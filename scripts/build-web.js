@@ -63,6 +63,18 @@ const EXTENSION_DECODERS = /^currentExtensions\[0x\w+\] = .*\{\n[\s\S]*?^\};/gm;
  */
 const UNUSED_ENCODERS =
   /^\tpack\((?:date|error|regex),.*\n[\s\S]*?^\t\}|^function (?:writeExtBuffer|insertIds|writeBundles)\(.*\n[\s\S]*?^\}/gm;
+/**
+ * Matches the bodies of msgpackr's functions that read maps, records and extension types, and of the one that reads
+ * several values. `scan` lets none of those through.
+ */
+const UNUSED_READERS =
+  /(?<=^(?:function (?:createStructureReader|readMap|readExt|readKey)|const recordDefinition = )\(.*\{\n)[\s\S]*?(?=^\})|^\t(?:unpackMultiple|_mergeStructures)\(.*\n[\s\S]*?^\t\}/gm;
+/**
+ * Matches msgpackr's functions that write an object as a record, which the option `useRecords: false` turns off, and the one
+ * that lets a getter or an extension pack a value in the middle of another. A frame consists of plain arrays.
+ */
+const RECORD_WRITERS =
+  /(?<=^\t\tconst writeRecord = this\.useRecords === false \? writePlainObject :)[\s\S]*?^\t\t\};|(?<=^\t\tconst (?:newRecord|insertNewRecord|writeStruct|rebuildTransitions|resetStructures|saveState) =)[\s\S]*?^\t\t\};/gm;
 const withoutUnused = {
   name: 'without what is unused',
   setup: (build) => {
@@ -79,10 +91,10 @@ const withoutUnused = {
         .replace(HTML_PATTERNS, ''),
     }));
     build.onLoad({ filter: /msgpackr\/unpack\.js$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8').replace(EXTENSION_DECODERS, ''),
+      contents: readFileSync(file, 'utf8').replace(EXTENSION_DECODERS, '').replace(UNUSED_READERS, ''),
     }));
     build.onLoad({ filter: /msgpackr\/pack\.js$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8').replace(UNUSED_ENCODERS, ''),
+      contents: readFileSync(file, 'utf8').replace(UNUSED_ENCODERS, '').replace(RECORD_WRITERS, ' undefined;'),
     }));
   },
 };
