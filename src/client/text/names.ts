@@ -115,7 +115,7 @@ export function urgencyText(
 ): string {
   const { urgent, urgency, deleted, alert } = message;
   if (deleted || !urgency) return urgent && !deleted ? 'urgent' : '';
-  const { state, called = [], byPerson, nick, time, until, dueAt, revision } = urgency;
+  const { state, called = [], byPerson, nick, time, until, dueAt, carrier, revision } = urgency;
   // An alert that fires again reuses its card. Under the rules of 0.5.0, which have no revisions, it then lost its owner.
   if (alert?.state === 'firing' && (state === 'resolved' || (byPerson && !revision && time < alert.since))) return '';
   const momentOf = (at: number) => (isSameDay(at, now) ? clockOf(at) : dateTimeOf(at));
@@ -123,6 +123,8 @@ export function urgencyText(
   if (until) return `urgent · snoozed by ${owner} until ${momentOf(until)}`;
   if (owner) return `urgent · acknowledged by ${owner}, ${clockOrDateOf(time, now)}`;
   if (dueAt) return `urgent · not acknowledged; pages at ${momentOf(dueAt)}`;
+  // Screens show no message numbers, so the carrier's number would not help the reader.
+  if (carrier) return "urgent · not acknowledged; part of another card's page";
   const known = called.length <= MAX_NAMED_RECIPIENTS ? called.flatMap((person) => profiles?.of(person) ?? []) : [];
   const names = known.map((one) => nameOf(profiles, whoOf(one))).join(', ');
   return `urgent · ${formatUrgency(urgency, known.length === called.length ? names : undefined)}`;

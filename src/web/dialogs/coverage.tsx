@@ -91,7 +91,7 @@ export function CoverageForAdmins() {
               )
             }
             title={row.sender === NOTICE_SENDER_NICK ? 'Synod’s own problems' : row.sender}
-            detail={facts(snoozeText(row), ...row.levels.map((level) => formatLevel(level).join(': ')))}
+            detail={facts(snoozeText(row), ...row.levels.map((level) => formatLevel(level).join(': ')), row.gap)}
           />
         ))}
       </Group>

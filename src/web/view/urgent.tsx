@@ -2,6 +2,7 @@
 
 import { useContext } from 'preact/hooks';
 import { isOpen } from '../../chat/values/urgency';
+import { acknowledgementOf, revisionOf } from '../../client/session/acknowledgement';
 import type { MessageEvent } from '../../client/session/events';
 import { urgencyText } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -17,6 +18,7 @@ export const ACKNOWLEDGE_KEY = 'F2';
 
 type Message = Pick<MessageEvent, 'room' | 'index'>;
 
+/** Acknowledges the page in the banner. The model adds the revision of the card that the banner shows. */
 export function acknowledge(chat: Chat, { room, index }: Message): void {
   chat.post({ type: 'acknowledge', room, index });
 }
@@ -46,7 +48,7 @@ export function UrgentState({
         <button
           type="button"
           class={message.author === chat.model.person ? undefined : 'primary danger'}
-          onClick={() => acknowledge(chat, which)}
+          onClick={() => chat.post(acknowledgementOf(which, revisionOf(message)))}
         >
           Acknowledge
         </button>

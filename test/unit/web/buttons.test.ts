@@ -38,6 +38,8 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
   'allow-urgent': ['profile', 'Let urgent messages through'],
   groups: ['user-groups', 'Find a group'],
   group: ['user-groups', 'Create', 'Add', 'Remove', 'Fallback group', 'Managers'],
+  coverage: ['coverage', 'Who would be paged now'],
+  'health-pages': ['coverage', 'Page this group', 'Page the admins'],
   ignore: ['person', 'Ignore'],
   cluster: ['admin', 'servers'],
   audit: ['admin', 'audit'],
@@ -86,6 +88,7 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
   help: 'it lists slash commands',
 };
 
+const ON_CARD = 'it is on the card of an alert';
 const PUSHES = 'they follow from the switch for notifications';
 
 /** The chat commands that no dialog sends, each with the reason. */
@@ -99,7 +102,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ 'mark-unread': TALKING, settle: TALKING, later: TALKING, acknowledge: TALKING, 'close-conversation': TALKING },
   ...{ level: BELL, favourite: BELL },
   ...{ 'post-cards': PROGRAMS, 'edit-cards': PROGRAMS, alert: PROGRAMS, heartbeat: PROGRAMS },
-  'resolve-alert': 'it is on the card of an alert',
+  ...{ 'resolve-alert': ON_CARD, 'acknowledge-alerts': ON_CARD, snooze: ON_CARD },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(
     ['vouch', 'claim-checks', 'report-check', 'send-mail', 'mailed', 'mail-code', 'pushed-call'].map((type) => [
