@@ -88,9 +88,10 @@ const PagingCard = record({
   isFollowUp: flag,
   /**
    * The pages for this card that nobody has answered: the times of the first and the last, and the last one's log
-   * position and carrier. The carrier is the index of the card that was sent as the page.
+   * position and carrier. The carrier is the index of the card that was sent as the page. `firstRevision` is the log
+   * position of the first page in which that carrier has covered this card.
    */
-  paged: optional(record({ firstAt: count, lastAt: count, revision: count, carrier: count })),
+  paged: optional(record({ firstAt: count, lastAt: count, revision: count, carrier: count, firstRevision: count })),
   /** The person who has last acknowledged or snoozed the card. */
   owner: optional(Owner),
   /** Identifies the state that the card's last `urgency` event has announced. */

@@ -64,3 +64,14 @@ test('a paging webhook stays in its room when a moderator kicks its owner, who i
   expect(verdicts(world.does(CAROL, { type: 'kick', room: 'lobby', who: 'alice', text: '' }))).toEqual(['ok']);
   expect(urgencies(fire(world, 'db'))).toEqual(['1 waiting']);
 });
+
+test('acknowledging an earlier page does not cover a card that only later pages have named', () => {
+  const world = withPhone();
+  world.does(ALICE, { type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity: 'error' });
+  report(world, { key: 'disk' });
+  fire(world, 'db');
+  const revision = world.state.position;
+  expect(urgencies(pass(world, 5 * MINUTE_MS))).toEqual(['1 held', '2 waiting']);
+  const done = world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 2, revision });
+  expect([...urgencies(done), ...urgencies(pass(world, 2 * MINUTE_MS))]).toEqual(['2 acknowledged', '1 waiting']);
+});

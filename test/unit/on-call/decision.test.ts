@@ -13,7 +13,7 @@ function card(index: number, more: Partial<PagingCard> = {}): PagingCard {
 
 function paged(index: number, minutesAgo: number, carrier = index): PagingCard {
   const at = NOW - minutesAgo * MINUTE_MS;
-  return card(index, { waitingSince: at, paged: { firstAt: at, lastAt: at, revision: 1, carrier } });
+  return card(index, { waitingSince: at, paged: { firstAt: at, lastAt: at, revision: 1, carrier, firstRevision: 1 } });
 }
 
 function covered(cards: readonly PagingCard[], more = {}): readonly number[] | undefined {

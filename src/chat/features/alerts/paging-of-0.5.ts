@@ -160,7 +160,8 @@ function keepPaging(application: Application, card: AlertCard): void {
   if (!paging || !row) return;
   const now = toPagingTime(state, time);
   const lastAt = Math.min(now, Math.max(0, row.dueAt - URGENT_REPEAT_MS));
-  const paged = { firstAt: Math.min(lastAt, row.postedAt), lastAt, revision: state.position + 1, carrier: index };
+  const revision = state.position + 1;
+  const paged = { firstAt: Math.min(lastAt, row.postedAt), lastAt, revision, carrier: index, firstRevision: revision };
   state.table(PagingCards).put({ ...paging, paged });
   state
     .table(AlertEscalations)

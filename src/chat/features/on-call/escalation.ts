@@ -187,7 +187,8 @@ function sendPage(application: Application, { carrier, cards, history }: Page, f
   state.table(AlertEscalations).put({ author, room, mentioned, ...history, recipients, keptUntil });
   const revision = state.position + 1;
   for (const card of cards) {
-    const paged = { firstAt: card.paged?.firstAt ?? now, lastAt: now, revision, carrier: index };
+    const firstRevision = card.paged?.carrier === index ? card.paged.firstRevision : revision;
+    const paged = { firstAt: card.paged?.firstAt ?? now, lastAt: now, revision, carrier: index, firstRevision };
     // Clearing `shown` makes the carrier announce this page even if it has announced the last one, so that open clients ring.
     state.table(PagingCards).put({ ...card, paged, shown: card === carrier ? '' : card.shown });
   }

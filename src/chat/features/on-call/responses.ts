@@ -98,11 +98,11 @@ export function acknowledgeCard(application: Application, person: Person, card: 
   const seen = revision ?? card.paged?.revision ?? (card.owner ? 0 : state.position);
   const sameSender = state.table(PagingCards).find('author', card.author);
   const carried = sameSender.filter(({ room, paged }) => room === card.room && paged?.carrier === card.index);
+  // Somebody who answers an earlier page was not told of the cards that have joined the later ones.
+  const countedUpTo = ({ paged }: PagingCard) => [paged?.revision, paged?.firstRevision].find((at = 0) => at <= seen);
   const alerts = [
     ...alertsShown(state, card, seen),
-    ...carried.flatMap((one) =>
-      one === card ? [] : alertsShown(state, one, Math.min(seen, one.paged?.revision ?? 0)),
-    ),
+    ...carried.flatMap((one) => (one === card ? [] : alertsShown(state, one, countedUpTo(one) ?? 0))),
   ];
   work.chargeScan(person.key, sameSender.length + alerts.length);
   settle(application, person, card);
