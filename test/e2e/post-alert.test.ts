@@ -51,7 +51,7 @@ test("synod post --alert with a webhook's secret creates one card for repeated r
   ]);
 });
 
-test('synod post --alert --wait exits with 0 once the alert is resolved; --urgent exits with 67 if the alert already fires without paging', async () => {
+test('synod post --alert --wait exits with 0 once the alert is resolved; --urgent pages for an alert that already fires, and exits with 67 if it mentions nobody', async () => {
   const fire = (...flags: string[]) => run(['post', '--alert', 'db', '@ann db is down', ...flags], token);
   const called = ann.next(({ state }: Json) => state === 'waiting', 'a call');
   const waiting = fire('--urgent', '--wait');
@@ -61,7 +61,25 @@ test('synod post --alert --wait exits with 0 once the alert is resolved; --urgen
   await send({ type: 'resolve-alert', room: 'lobby', index });
   expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
   await fire();
-  expect(await fire('--urgent')).toMatchObject({ status: 67, stderr: expect.stringContaining('already firing') });
+  expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
+  const unaddressed = await run(['post', '--alert', 'disk', 'disk is full', '--urgent'], token);
+  expect(unaddressed).toMatchObject({ status: 67, stderr: expect.stringContaining('mentions nobody') });
+});
+
+test('in the line-based client, /ack and /snooze cover an alert that has joined an acknowledged card and has not paged yet', async () => {
+  const stateAfter = (line: string, isWanted: (event: Json) => boolean): Promise<Json> => {
+    const state = ann.next((event: Json) => event.event === 'urgency' && isWanted(event), line);
+    ann.write(line);
+    return state;
+  };
+  const report = (key: string) =>
+    JSON.stringify({ type: 'alert', room: 'lobby', alerts: [{ key }], cardKey: 'hosts', card: { title: '@cron hosts are down' }, urgent: true });
+  const { target } = await stateAfter(report('build'), ({ state }) => state === 'waiting');
+  const isOwned = (event: Json) => event.target === target && event.state === 'acknowledged';
+  await stateAfter(`/ack #${target}`, isOwned);
+  await stateAfter(report('db'), ({ dueAt }) => dueAt);
+  await stateAfter(`/ack #${target}`, isOwned);
+  expect(await stateAfter(`/snooze #${target} 1h`, isOwned)).toHaveProperty('until');
 });
 
 test('webhook set changes only the settings that its options name', async () => {
@@ -78,6 +96,21 @@ test('webhook set changes only the settings that its options name', async () => 
     lastAt: 0,
     overdue: false,
   });
+});
+
+test("a webhook's expiry and snooze appear in its coverage, and its test alert pages", async () => {
+  await send({ type: 'set-group', group: 'testers', nicks: ['ann'] });
+  await ann.add('webhook', 'probe');
+  await run(['webhook', 'set', 'probe', '--group', 'testers']);
+  await run(['webhook', 'snooze', 'probe', '2h']);
+  expect((await run(['webhook', 'set', 'probe', '--expiry', '8h'])).stdout).toMatch(
+    /acknowledgements last 8 h; snoozed by .*\n {2}at once, @testers: ann has no contact method/,
+  );
+  await run(['webhook', 'snooze', 'probe', 'off']);
+  const paged = ann.next(({ state, room }: Json) => state === 'waiting' && room === 'lobby', 'the page of the test');
+  expect(await run(['webhook', 'test', 'probe'])).toMatchObject({ status: 0 });
+  await paged;
+  expect(await run(['webhook', 'snooze', 'probe', '8d'])).toMatchObject({ status: 2 });
 });
 
 test('no file keeps the words of a card after it is deleted, edited or expired, or its author is erased', async () => {

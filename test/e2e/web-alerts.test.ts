@@ -9,7 +9,7 @@ import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say
 const AT_END = `(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - scrollTop - clientHeight < 8)(
   document.querySelector('.room .messages'))`;
 
-testPage('an alert is one card that counts repetitions, pages a group, and shrinks when it is resolved', async () => {
+testPage('an alert is one card that counts repetitions, pages a group, can be snoozed, and shrinks when it is resolved', async () => {
   const ann = await enter(await invite('ann'), PHONE);
   await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
   await say(ann, '/group oncall add ann');
@@ -24,7 +24,13 @@ testPage('an alert is one card that counts repetitions, pages a group, and shrin
   await press(ann, 'Done');
   await press(ann, 'Alerts: monitor');
   await ann.getByLabel('Group to page').selectOption('@oncall');
-  await ann.getByLabel('Severity').waitFor();
+  await sees(ann, 'ann has no contact method that works', 'dialog');
+  await ann.getByLabel('Acknowledgements last').selectOption('12 hours');
+  await ann.getByLabel('Maintenance window').selectOption('1 hour');
+  await sees(ann, /Snoozed by ann until/, 'dialog');
+  await inspect(ann, 'alert-settings');
+  await press(ann, 'End the snooze: monitor');
+  await ann.getByLabel('Maintenance window').waitFor();
   await ann.reload();
 
   const send = async (command: string, body: object) => {
@@ -51,9 +57,17 @@ testPage('an alert is one card that counts repetitions, pages a group, and shrin
   expect(await ann.evaluate(AT_END)).toBe(true);
   await press(card, 'Acknowledge');
   await sees(ann, /acknowledged by ann/);
+  const third = { key: 'db-3', severity: 'critical' };
+  await send('alert', { alerts: [...disks, third], card: { title: 'Disk full', text: 'Less than 1 % is free.' } });
+  await sees(ann, /not acknowledged; pages at/);
+  await press(card, 'Acknowledge');
+  await sees(ann, /acknowledged by ann/);
+  await press(card, 'Snooze: Disk full');
+  await press(ann, 'For 4 hours');
+  await sees(ann, /snoozed by ann until/);
 
   await press(ann, '2 firing');
-  await press(ann, 'Show 2 alerts');
+  await press(ann, 'Show 3 alerts');
   await sees(ann, 'db-2', '.panel');
   expect(await ann.locator('.panel .card-title').allTextContents()).toEqual(['Disk full', 'Slow queries']);
   await inspect(ann, 'open-alerts');

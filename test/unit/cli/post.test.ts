@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { refuseCards } from '../../../src/chat/values/cards';
 import { keyAndWords, reportOf } from '../../../src/cli/chat/alert';
 import { type PostFlags, post, readInput, urgentMessageOf } from '../../../src/cli/chat/post';
-import { followUrgent } from '../../../src/cli/chat/urgent';
+import { followUrgent, verdictOf } from '../../../src/cli/chat/urgent';
 import type { UserSession } from '../../../src/cli/chat/user-session';
 
 const inputOf = (...chunks: string[]) => Readable.from(chunks.map((hex) => Buffer.from(hex, 'hex')));
@@ -54,13 +54,22 @@ describe('an alert that is sent with synod post', () => {
   );
 });
 
+const paging = (...called: number[]) => ({ state: 'waiting', called });
+const HELD = { state: 'held', dueAt: 300_000, revision: 8, nick: '_synod', time: 0 } as const;
+
+test('synod post --urgent succeeds for an alert whose page is held, and says when it pages', () => {
+  expect(verdictOf({ index: 1, urgency: HELD, unreachable: [] })).toBe('not acknowledged; pages within 5 min');
+});
+
 test.each([
-  ['a later repetition of the page reaches nobody: keeps waiting', [[2], []], 'acknowledged'],
-  ['nobody is paged from the start: returns at once', [[]], 'waiting'],
+  ['a later repetition of the page reaches nobody: keeps waiting', [paging(2), paging()], 'acknowledged'],
+  ['nobody is paged from the start: returns at once', [paging()], 'waiting'],
+  ["an alert's page is held: keeps waiting", [HELD, paging(2)], 'acknowledged'],
+  ['an alert was held under the rules of 0.5.0: returns at once', [{ state: 'held' }], 'held'],
 ])(
-  'synod post --wait waits for the acknowledgement of an urgent message only if somebody was paged (%s)',
+  'synod post --wait waits for the acknowledgement of an urgent message only if somebody is or will be paged (%s)',
   async (_, steps, outcome) => {
-    const states = [...steps.map((called) => ({ state: 'waiting', called })), { state: 'acknowledged' }];
+    const states = [...steps, { state: 'acknowledged' }];
     let onEvent = (_event: object) => {};
     const messageAt = async () => {
       setImmediate(() => onEvent({ type: 'room-event', event: 'urgency' }));

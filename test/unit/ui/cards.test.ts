@@ -118,11 +118,11 @@ test.each([
   expect(parseInput(typed, 'lobby', 'window')).toMatchObject(action);
 });
 
-test("a webhook's alert settings are fetched for display once the server has confirmed a change", () => {
+test("a webhook's coverage is fetched for display once the server has confirmed a change", () => {
   const client = TestClient.online().enter('/webhook alerts prom oncall');
   client.effects();
   client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
-  expect(client.effects()).toMatchObject([{ query: { what: 'alert-settings', args: { nick: 'prom' } } }]);
+  expect(client.effects()).toMatchObject([{ query: { what: 'coverage', args: { nick: 'prom' } } }]);
 });
 
 test("deleting an alert's card also removes the texts of the replies about its state changes", () => {

@@ -60,7 +60,7 @@ test('the banner and the notification of a page count the alerts on other cards 
 
 test.each<[Partial<Urgency>, string, boolean]>([
   [{ ...OWNED, until: TIME + 60 * MINUTE }, 'snoozed by alice until 10:10', false],
-  [{ ...OWNED, until: TIME + 24 * 60 * MINUTE }, 'snoozed by alice until 2026-11-25 09:10', false],
+  [{ ...OWNED, until: TIME + 24 * 60 * MINUTE }, 'snoozed by alice until 2026-11-24 09:10', false],
   [{ ...OWNED, time: FIRING.since - MINUTE }, 'acknowledged by alice, 08:57', false],
   [{ state: 'held', dueAt: TIME + 5 * MINUTE, revision: 11 }, 'not acknowledged; pages at 09:15', true],
   [{ state: 'held', carrier: 7, revision: 11 }, "not acknowledged; part of another card's page", true],

@@ -2,6 +2,7 @@
 
 import { URGENT_REPEAT_MS } from '../../../src/chat/values/limits';
 import { type Note, noteOf, tagOf } from '../../../src/client/text/notifications';
+import { FIRING } from '../client/alerts';
 import { message } from '../client/events';
 
 // Uses `require`, because an import would need the browser's types, which the tests are not compiled with.
@@ -119,6 +120,12 @@ test('the Acknowledge button opens the same URL as a tap on the notification, an
   await onClick(shown, 'acknowledge');
   expect(openWindow.mock.calls).toEqual([['./#synod://ops/7'], ['./#synod://ops/7']]);
   expect([await acknowledged(), await acknowledged()]).toEqual([[{ room: 'ops', index: 3 }], []]);
+});
+
+test("the Acknowledge button of an alert's notification stores the revision that the notification has shown", async () => {
+  await onPush(noteOf({ ...urgent, alert: { ...FIRING, revision: 9 } }, 'bob'));
+  await onClick([...onScreen.values()][0], 'acknowledge');
+  expect(await acknowledged()).toEqual([{ room: 'ops', index: 3, revision: 9 }]);
 });
 
 test('the service worker tells an open tab to send a stored acknowledgement', async () => {

@@ -1160,6 +1160,29 @@ describe('with a group that a bot manages,', () => {
       expect(messages[1]).toMatchObject({ urgent: true, urgency, groups: [{ from: 0 }] });
     }));
 
+  test("the responses to an urgent alert, its acknowledgement and its snooze have the card's state", () =>
+    withGroup(async ({ call, room }, group) => {
+      const card = { title: `@${group} down` };
+      const report = (key: string) => call('alert', { room, alerts: [{ key }], cardKey: 'hosts', card, urgent: true });
+      const { index, urgency } = await report('build');
+      expect(urgency).toMatchObject({ state: 'waiting', called: [expect.any(Number)] });
+      const acknowledged = await call('acknowledge-alerts', { room, index, revision: urgency.revision });
+      expect(acknowledged).toMatchObject({ urgency: { state: 'acknowledged' } });
+      expect(await report('db')).toMatchObject({ index, urgency: { state: 'held', dueAt: expect.any(Number) } });
+      const { urgency: snoozed } = await call('snooze', { room, index, minutes: 60 });
+      expect([snoozed.state, snoozed.until - snoozed.time]).toEqual(['acknowledged', 3_600_000]);
+    }));
+
+  test("a request to a webhook's URL with /test fires its test alert, and is refused while the webhook pages no group", () =>
+    withGroup(async ({ call, does, room, url, webhookNick, webhookPath }, group) => {
+      const sendTest = () => fetch(`${url}${webhookPath}/test`, { method: 'POST', body: 'ignored' });
+      expect((await sendTest()).status).toBe(403);
+      await does({ type: 'set-alert-group', nick: webhookNick, group, severity: 'critical' });
+      expect((await sendTest()).status).toBe(200);
+      const { rows } = await call(`alert-cards?room=${room}`);
+      expect(rows).toMatchObject([{ title: `Test alert from ${webhookNick}`, calling: true }]);
+    }));
+
   test('the response to an urgent post without a mention says that nobody was paged', () =>
     withGroup(async ({ call, room }) => {
       const answer = await call('post', { room, text: 'down', urgent: true });

@@ -103,6 +103,24 @@ test('each state change of an alert is sent to IRC clients as one message, and a
     expect((await bob.does(`ACKNOWLEDGE ${room} 1`)).join()).toContain('already resolved');
   }));
 
+test('the command in the notice of a page covers no alert that joins the card later, and a held card has a command of its own', () =>
+  withGroup(async ({ bob, room, group, say }) => {
+    const report = (key: string) => {
+      const alerts = [{ key, state: 'firing', severity: 'error', label: key }];
+      return say('', { type: 'alert', alerts, cardKey: 'hosts', card: { title: `down @${group}` }, urgent: true });
+    };
+    const lastCommand = () => shown(bob).flatMap((text) => /\/quote (.*)/.exec(text)?.[1] ?? []).at(-1) as string;
+    await report('build');
+    const ofPage = lastCommand();
+    await report('db');
+    await bob.does(ofPage);
+    await bob.gets('not acknowledged; pages within');
+    const ofHeld = lastCommand();
+    expect((await bob.does(`ACKNOWLEDGE ${room} 1`)).join()).toContain(`has not paged yet; answer with /quote ${ofHeld}`);
+    await bob.does(ofHeld);
+    await bob.gets(`acknowledged by bob${runs}`);
+  }));
+
 const at = { room: '@ann', roomId: 5, time: 0, nick: '_synod', target: 1 };
 const step = (position: number, state: string) =>
   ({ type: 'room-event', event: 'urgency', ...at, index: 1, position, state, called: [2] }) as unknown as RoomEvent;
