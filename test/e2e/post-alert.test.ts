@@ -20,7 +20,7 @@ beforeAll(async () => {
   cluster = await Cluster.create({ servers: 1, closed: true });
   setAhead = cluster.fastClock(1);
   cluster.startAll();
-  ann = cluster.client('ann');
+  ann = cluster.client('ann', '--commands');
   await ann.joined();
   [token, secret] = [await ann.add('bot', 'cron'), path.basename(await ann.add('webhook', 'pager'))];
 });
@@ -73,7 +73,14 @@ test('in the line-based client, /ack and /snooze cover an alert that has joined 
     return state;
   };
   const report = (key: string) =>
-    JSON.stringify({ type: 'alert', room: 'lobby', alerts: [{ key }], cardKey: 'hosts', card: { title: '@cron hosts are down' }, urgent: true });
+    JSON.stringify({
+      type: 'alert',
+      room: 'lobby',
+      alerts: [{ key }],
+      cardKey: 'hosts',
+      card: { title: '@cron hosts are down' },
+      urgent: true,
+    });
   const { target } = await stateAfter(report('build'), ({ state }) => state === 'waiting');
   const isOwned = (event: Json) => event.target === target && event.state === 'acknowledged';
   await stateAfter(`/ack #${target}`, isOwned);

@@ -27,7 +27,8 @@ function paged(message: MessageEvent, client = TestClient.online()): TestClient 
 }
 
 const commands = (client: TestClient) => client.effects().flatMap((one) => (one.type === 'post' ? one.command : []));
-const accept = (client: TestClient) => client.hear({ type: 'ack', id: String(client.chat.posts), position: 99 } as ClientEvent);
+const accept = (client: TestClient) =>
+  client.hear({ type: 'ack', id: String(client.chat.posts), position: 99 } as ClientEvent);
 
 describe('an acknowledgement', () => {
   test.each([
@@ -46,7 +47,9 @@ describe('an acknowledgement', () => {
   test.each(['/ack', '/ack #2'])('by %s of a held card names the revision of the last edit', (typed) => {
     const client = TestClient.online().hear(card(2, 10, { state: 'held', dueAt: TIME + MINUTE, revision: 11 }));
     client.hear(roomEvent({ event: 'edit', target: 2, index: 2, position: 20, alert: { ...FIRING, revision: 20 } }));
-    expect(commands(client.enter(typed))).toEqual([{ type: 'acknowledge-alerts', room: 'lobby', index: 2, revision: 20 }]);
+    expect(commands(client.enter(typed))).toEqual([
+      { type: 'acknowledge-alerts', room: 'lobby', index: 2, revision: 20 },
+    ]);
   });
 });
 
@@ -66,7 +69,11 @@ test.each<[Partial<Urgency>, string, boolean]>([
   [{ state: 'held', carrier: 7, revision: 11 }, "not acknowledged; part of another card's page", true],
   [{ state: 'held' }, 'paged nobody: other alerts were already paging', false],
   [{ state: 'over-allowance', revision: 11 }, "not acknowledged; its sender's hourly limit delays the page", true],
-  [{ ...WAITING, toAdmins: true }, 'waiting for 1 person; nobody on call can be reached, so the admins are paged', true],
+  [
+    { ...WAITING, toAdmins: true },
+    'waiting for 1 person; nobody on call can be reached, so the admins are paged',
+    true,
+  ],
 ])('a card in the state %j says "%s" (it can be acknowledged: %s)', (details, text, isOpenOne) => {
   const message = card(2, 10, details as UrgencyDetails);
   expect([urgencyText(undefined, message, TIME), isOpen(message.urgency)]).toEqual([`urgent · ${text}`, isOpenOne]);
@@ -93,7 +100,10 @@ describe('/snooze', () => {
 
   test("without a number never takes somebody else's card", () => {
     const client = TestClient.online().hear(card(2, 10, { ...WAITING, called: [2] }));
-    expect([commands(client.enter('/snooze 4h')), client.notices.at(-1)]).toEqual([[], expect.stringContaining('select an alert')]);
+    expect([commands(client.enter('/snooze 4h')), client.notices.at(-1)]).toEqual([
+      [],
+      expect.stringContaining('select an alert'),
+    ]);
   });
 });
 
@@ -110,13 +120,19 @@ test.each([
   expect(commands(TestClient.online().enter(typed))).toEqual([sent]);
 });
 
-test.each(['/snooze', '/snooze #12', '/snooze prom', '/snooze prom 8d', '/snooze prom 90s', '/snooze #x 4h', '/webhook expiry prom 5m', '/health-pages'])(
-  '%s sends nothing, and says what the command needs',
-  (typed) => {
-    const client = TestClient.online().enter(typed);
-    expect([commands(client), client.notices.at(-1)]).toEqual([[], expect.stringContaining(' needs ')]);
-  },
-);
+test.each([
+  '/snooze',
+  '/snooze #12',
+  '/snooze prom',
+  '/snooze prom 8d',
+  '/snooze prom 90s',
+  '/snooze #x 4h',
+  '/webhook expiry prom 5m',
+  '/health-pages',
+])('%s sends nothing, and says what the command needs', (typed) => {
+  const client = TestClient.online().enter(typed);
+  expect([commands(client), client.notices.at(-1)]).toEqual([[], expect.stringContaining(' needs ')]);
+});
 
 describe('the coverage', () => {
   const levels = [{ group: 'oncall', afterMinutes: 0, people: [{ nick: 'bob', by: ['push'] }] }];
@@ -137,7 +153,12 @@ describe('the coverage', () => {
 
   test('lists the people once for webhooks that page the same ones', () => {
     const client = accept(TestClient.online().enter('/group oncall set bob'));
-    expect(client.answer('coverage', answer(row('prom'), row('cron'))).notices.at(-1)?.split('\n')).toEqual([
+    expect(
+      client
+        .answer('coverage', answer(row('prom'), row('cron')))
+        .notices.at(-1)
+        ?.split('\n'),
+    ).toEqual([
       'prom pages from critical on; acknowledgements last 4 h',
       'cron pages from critical on; acknowledgements last 4 h',
       '  at once, @oncall: bob by push',

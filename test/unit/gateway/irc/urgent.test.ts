@@ -109,14 +109,19 @@ test('the command in the notice of a page covers no alert that joins the card la
       const alerts = [{ key, state: 'firing', severity: 'error', label: key }];
       return say('', { type: 'alert', alerts, cardKey: 'hosts', card: { title: `down @${group}` }, urgent: true });
     };
-    const lastCommand = () => shown(bob).flatMap((text) => /\/quote (.*)/.exec(text)?.[1] ?? []).at(-1) as string;
+    const lastCommand = () =>
+      shown(bob)
+        .flatMap((text) => /\/quote (.*)/.exec(text)?.[1] ?? [])
+        .at(-1) as string;
     await report('build');
     const ofPage = lastCommand();
     await report('db');
     await bob.does(ofPage);
     await bob.gets('not acknowledged; pages within');
     const ofHeld = lastCommand();
-    expect((await bob.does(`ACKNOWLEDGE ${room} 1`)).join()).toContain(`has not paged yet; answer with /quote ${ofHeld}`);
+    expect((await bob.does(`ACKNOWLEDGE ${room} 1`)).join()).toContain(
+      `has not paged yet; answer with /quote ${ofHeld}`,
+    );
     await bob.does(ofHeld);
     await bob.gets(`acknowledged by bob${runs}`);
   }));
