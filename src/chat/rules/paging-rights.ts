@@ -40,6 +40,12 @@ export function trustedGroupOf(state: ChatState, author: number): UserGroup | un
   return rule && isTrusted ? groupNumbered(state, rule.group) : undefined;
 }
 
+/** Refuses somebody who may not change how a trusted webhook pages. Its owner alone may not. */
+export function refuseChange(state: ChatState, actor: Actor, webhook: Person): Refusal | undefined {
+  const group = trustedGroupOf(state, webhook.number);
+  return group && !mayManageGroup(state, actor, group) ? refuse('only-managers-page', group.name) : undefined;
+}
+
 /** Gives a budget of its own to a webhook whose owner may make it page its group. @returns whether it is trusted now */
 export function trustIfOwnerMay(state: ChatState, author: number): boolean {
   const { key, inviter } = state.personNumbered(author) as Person;
@@ -108,6 +114,12 @@ function refuseOutsiders(state: ChatState, author: number, room: Room, people: r
 export function refuseRoute(state: ChatState, author: number, rooms: readonly Room[], group: UserGroup) {
   const people = membersOf(withFallbacks(state, group));
   return rooms.map((room) => refuseOutsiders(state, author, room, people)).find(Boolean);
+}
+
+/** Refuses to add a trusted bot to a room, unless the sender could also have made it page there. */
+export function refuseNewRoom(state: ChatState, actor: Actor, bot: Person, room: Room): Refusal | undefined {
+  const group = trustedGroupOf(state, bot.number);
+  return group && (refuseChange(state, actor, bot) ?? refuseRoute(state, bot.number, [room], group));
 }
 
 /** Refuses a change that adds these people to those who are paged with or after a group, if it puts an outsider on call. */

@@ -59,7 +59,7 @@ export const TrackedAlerts = table('trackedAlerts', {
   key: ({ author, room, key }) => alertKey(author, room, key),
   indexes: {
     author: ({ author }) => author,
-    owner: ({ owner }) => owner?.person,
+    owner: ({ owner, author, room }) => owner && `${owner.person} ${author} ${room}`,
     dueAt: ({ dueAt }) => dueAt,
     unowned: (row) => (row.isFiring && !row.owner ? severityKey(row, row.severity) : undefined),
     owned: (row) => row.owner && severityKey(row, row.owner.severity),
@@ -128,6 +128,8 @@ const AlertEscalation = record({
   followUps: record({ count, lastAt: count }),
   /** Everybody who has been paged since the last time that no page was unanswered, the latest recipients first. */
   recipients: listOf(count, MAX_PAGED),
+  /** How many of them the last page went to. */
+  lastPaged: count,
   /** When the row is deleted, on the log's monotonic clock. */
   keptUntil: count,
 });
@@ -152,7 +154,10 @@ export const PagingSettings = table('pagingSettings', {
     expiryMinutes: count,
     /** The maintenance window: who has set it, and its end. */
     snooze: optional(record({ person: count, until: count })),
-    /** For Synod itself: the key of the room in which its alerts page a group. */
+    /**
+     * The key of a room in which the sender is meant to page. For Synod itself, it is the only such room. For a trusted
+     * bot, it is the last room from which the bot was removed, which is a gap until the bot returns or its group is set again.
+     */
     room: text,
   }),
   key: ({ author }) => String(author),

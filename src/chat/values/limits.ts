@@ -80,7 +80,7 @@ export const MAX_FALLBACK_MINUTES = 55;
 /** The recipients of an unacknowledged urgent message are paged again at this interval, for an hour. */
 export const URGENT_REPEAT_MS = 5 * MINUTE_MS;
 /** How many new alert cards of one webhook page at once. Further ones are combined into a page every two minutes. */
-export const PROMPT_PAGES = 3;
+export const PROMPT_PAGES = 4;
 /** An acknowledged alert pages again if it is reported this long after the acknowledgement. A webhook can change the time. */
 export const DEFAULT_EXPIRY_MINUTES = 4 * 60;
 export const MIN_EXPIRY_MINUTES = 10;

@@ -245,6 +245,8 @@ export const REFUSAL_TEXTS = {
       `you have reached the daily limit of ${max} e-mails with codes or invitations; try again tomorrow`,
     'too-many-letters-in-all': () => 'the chat has mailed too many codes and invitations in a day; try again tomorrow',
     'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
+    'too-many-test-alerts': (max: number) =>
+      `you have sent ${max} urgent messages and test alerts in an hour; try again later`,
     'too-many-subscriptions': (max: number) =>
       `the chat has ${max} contact methods for notifications, the most allowed`,
   },

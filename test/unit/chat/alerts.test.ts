@@ -265,14 +265,14 @@ describe('an alert that is severe enough to page a group', () => {
     expect(urgencies(pass(world, MINUTE_MS))).toEqual(['1 waiting']);
   });
 
-  test('is held back if three other cards have just paged, and pages after two minutes although those are acknowledged', () => {
+  test('is held back if four other cards have just paged, and pages after two minutes although those are acknowledged', () => {
     const world = monitored();
-    const states = ['web', 'mail', 'disk', 'database'].flatMap((key) => urgencies(report(world, { key, ...CRITICAL })));
-    expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 held']);
-    expect(inboxOf(world, BOB)).toHaveLength(3);
-    world.does(BOB, ...[1, 2, 3].map(acknowledge));
+    const states = numbered(5).flatMap((one) => urgencies(report(world, { ...one, ...CRITICAL })));
+    expect(states).toEqual(['1 waiting', '2 waiting', '3 waiting', '4 waiting', '5 held']);
+    expect(inboxOf(world, BOB)).toHaveLength(4);
+    world.does(BOB, ...[1, 2, 3, 4].map(acknowledge));
     expect(urgencies(pass(world, MINUTE_MS))).toEqual([]);
-    expect(urgencies(pass(world, MINUTE_MS))).toEqual(['4 waiting']);
+    expect(urgencies(pass(world, MINUTE_MS))).toEqual(['5 waiting']);
   });
 
   test("and is held back in an alert storm does not start paging while the storm's alerts are resolved one by one", () => {
@@ -320,7 +320,7 @@ describe('an alert that is severe enough to page a group', () => {
 });
 
 describe('an alert storm', () => {
-  test('of 5,000 requests posts only 51 alert cards, pages for only three cards, and still lists every alert as open', () => {
+  test('of 5,000 requests posts only 51 alert cards, pages for only four cards, and still lists every alert as open', () => {
     const world = monitored();
     for (const one of numbered(5000)) {
       report(world, { ...one, ...CRITICAL });
@@ -329,7 +329,7 @@ describe('an alert storm', () => {
     pass(world, MINUTE_MS);
     expect(roomOf(world)).toHaveLength(51);
     expect(world.history.length).toBeLessThan(200);
-    expect(urgencies({ events: world.history }).filter((one) => one.endsWith('waiting'))).toHaveLength(3);
+    expect(urgencies({ events: world.history }).filter((one) => one.endsWith('waiting'))).toHaveLength(4);
     expect(cardsOf(world)[50]?.text).toMatch(
       /^\[FIRING 4950 of 4950, critical\] Further alerts\n.*\n✗ k4999\n.*and 4942 more$/s,
     );

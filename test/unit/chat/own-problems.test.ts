@@ -60,6 +60,17 @@ describe('without a group for them', () => {
     expect([...pagesIn(world, announce(world, 'firing')), ...pagesWithin(world, HOUR_MS)]).toEqual([]);
   });
 
+  test("an admin's maintenance window holds back the pages until its end, and a member cannot open one", () => {
+    const world = withTwoAdmins();
+    const snooze: Command = { type: 'snooze-webhook', nick: '_synod', minutes: 60 };
+    expect([...verdicts(world.does(CAROL, snooze)), ...verdicts(world.does(BOB, snooze))]).toEqual([
+      'missing-role',
+      'ok',
+    ]);
+    expect([...pagesIn(world, announce(world, 'firing')), ...pagesWithin(world, 59 * MINUTE_MS)]).toEqual([]);
+    expect(pagesWithin(world, MINUTE_MS)).toEqual(['alice', 'bob']);
+  });
+
   test('a former admin is no longer paged', () => {
     const world = withTwoAdmins();
     announce(world, 'firing');

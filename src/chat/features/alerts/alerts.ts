@@ -7,7 +7,7 @@ import { usedByBudget } from '../../rules/budgets';
 import { UrgentMessages } from '../../rules/escalations';
 import { command, feature, listed, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
-import { tellOnCall } from '../../rules/paging-rights';
+import { refuseChange, tellOnCall } from '../../rules/paging-rights';
 import {
   mayManageBot,
   noSuchRoom,
@@ -40,7 +40,7 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
 import { clipped, refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
-import { refuseChange, setAlertGroup } from '../on-call/paging';
+import { setAlertGroup } from '../on-call/paging';
 import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
 import { byImportance, highestSeverity, updateCard } from './card-messages';
@@ -121,7 +121,8 @@ const setHeartbeat = command(
     if ('code' in webhook) return webhook;
     if (webhook.role !== 'webhook') return refuse('not-your-bot', nick, 'webhook');
     const refusal =
-      refuseChange(request, webhook) ?? (seconds > 0 ? refuseHeartbeat(state, webhook, seconds) : undefined);
+      refuseChange(state, request.actor, webhook) ??
+      (seconds > 0 ? refuseHeartbeat(state, webhook, seconds) : undefined);
     if (refusal) return refusal;
     expectHeartbeat(application, webhook, seconds);
     const what = seconds > 0 ? `a request within every ${formatDuration(1000 * seconds)}` : 'no heartbeat';

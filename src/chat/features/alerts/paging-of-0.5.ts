@@ -169,7 +169,13 @@ function keepPaging(application: Application, card: AlertCard): void {
   const revision = state.position + 1;
   const paged = { firstAt: Math.min(lastAt, row.postedAt), lastAt, revision, carrier: index, firstRevision: revision };
   state.table(PagingCards).put({ ...paging, paged, shown });
-  state
-    .table(AlertEscalations)
-    .put({ author, room, mentioned, ...NO_HISTORY, recipients: row.called, keptUntil: monotonicTime + HOUR_MS });
+  state.table(AlertEscalations).put({
+    author,
+    room,
+    mentioned,
+    ...NO_HISTORY,
+    recipients: row.called,
+    lastPaged: row.called.length,
+    keptUntil: monotonicTime + HOUR_MS,
+  });
 }

@@ -33,7 +33,7 @@ import type { Resolution } from '../../values/notified';
 import { refuse } from '../../values/refusals';
 import { clipped } from '../../values/text';
 import type { PageRecipients } from '../../values/urgency';
-import { duePage, review } from '../on-call/escalation';
+import { duePage, isAtHourlyLimit, review } from '../on-call/escalation';
 import { onEnded, onFiring, refreshCard } from '../on-call/ownership';
 import { own, reviewAlerts } from '../on-call/responses';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
@@ -380,7 +380,12 @@ function publishAndPage(
     ...changed.map(({ card }) => card),
     ...repeated.flatMap((index) => state.table(AlertCards).ofMessage({ room, index })),
   ];
-  const paging = cards.map((card) => refreshCard(application, card, { mentioned }));
+  // A trusted webhook's page must not wait for the hourly limit, so beyond that limit it goes only to the webhook's group.
+  const isTrustedPage =
+    trustedGroupOf(state, author.number) &&
+    report.alerts.some((one) => groupToPage(state, author.number, one.severity));
+  const isGroupOnly = isTrustedPage && isAtHourlyLimit(state, author.number, application.monotonicTime);
+  const paging = cards.map((card) => refreshCard(application, card, isGroupOnly ? {} : { mentioned }));
   for (const [at, touched] of changed.entries()) {
     const { card, isNew, raised } = touched;
     const row = paging[at];
@@ -468,6 +473,6 @@ export function resolveByHand(application: Application, card: AlertCard, person:
   if (state.table(PagingCards).ofMessage(card).length === 0)
     onCardResolved(application, state.table(AlertCards).get(AlertCards.key(card)) as AlertCard);
   for (const alert of firing) onEnded(application, alert);
-  state.table(TrackedAlerts).delete(alertKey(card.author, card.room, OVERFLOW_KEY));
+  if (card.cardKey === SUMMARY) state.table(TrackedAlerts).delete(alertKey(card.author, card.room, OVERFLOW_KEY));
   reviewAlerts(application, [card]);
 }

@@ -14,6 +14,7 @@ import { withoutCommand } from '../../values/ids';
 import { refuse } from '../../values/refusals';
 import { whyUnableToReport } from '../on-call/coverage';
 import { refuseOperator, visibleWebhook } from '../on-call/paging';
+import { allowanceOf, useAllowance } from '../on-call/urgent-state';
 import { applyReport, refuseOneMoreRoom } from './reports';
 
 const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request, { nick }): Result => {
@@ -27,6 +28,9 @@ const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request
   const { key: room } = pagingRoomsOf(state, number)[0] as Room;
   const full = refuseOneMoreRoom(state, webhook, room);
   if (full) return full;
+  const { allowance, sentAt } = allowanceOf(state, person.key, application.monotonicTime);
+  if (sentAt.length >= allowance) return refuse('too-many-test-alerts', allowance);
+  useAllowance(state, person.key, application.monotonicTime);
   // Each test pages, also if the last one has just been resolved.
   if (!state.table(TrackedAlerts).get(alertKey(number, room, TEST_KEY))?.isFiring)
     state.table(TrackedAlerts).delete(alertKey(number, room, TEST_KEY));

@@ -11,6 +11,7 @@ import { isOutsider, pagingRoomsOf, senderName, trustedGroupOf, withFallbacks } 
 import { refuseInRoom } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
+import { PagingSettings } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -110,6 +111,12 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   const why = whyUnableToReport(state, author);
   if (why)
     return gap(`${sender} cannot page @${group.name}, because ${why}`, 'repair it, or turn its paging off', true);
+  const { room: lost } = state.table(PagingSettings).of(String(author));
+  const confirm = `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`;
+  if (lost && !pagingRoomsOf(state, author).some(({ key }) => key === lost)) {
+    const text = `${sender} cannot page @${group.name} in one of its rooms, because it was removed from there`;
+    return gap(text, `add it to that room again, or ${confirm} if it need not report there`, true);
+  }
   const chains = pagingRoomsOf(state, author).map((room) => levelsOf(state, group, room, isTrusted));
   const unreachable = chains.find((levels) => !levels.some(reachesSomebody));
   const level = (unreachable ?? chains.flat()).find((one) => !reachesSomebody(one));
@@ -124,7 +131,7 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   if (isTrusted) return undefined;
   return gap(
     `${sender} pages @${group.name} only within its owner's hourly limit, because no admin or manager has confirmed it`,
-    `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`,
+    confirm,
   );
 }
 

@@ -4,7 +4,7 @@
  *
  * | the card                                        | its next page                                                  |
  * | ----------------------------------------------- | -------------------------------------------------------------- |
- * | has not paged, or its page's carrier is gone    | at once; after three pages in ten minutes, two minutes apart   |
+ * | has not paged, or its page's carrier is gone    | at once; after four pages in ten minutes, two minutes apart    |
  * | has not paged, and is a follow-up               | 5, then 15, then 30 minutes after its first alert              |
  * | has paged, and nobody has answered              | every 5 minutes for an hour, and then every 30 minutes         |
  * | has paged, and now has somebody else to page    | at once                                                        |

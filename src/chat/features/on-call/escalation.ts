@@ -114,6 +114,12 @@ function isDelegated(state: ChatState, { author, room, cardKey }: PagingCard): b
   return copy !== undefined && copy.unowned > 0;
 }
 
+/** Whether a sender has used up the hourly limit for pages. Synod itself has none. */
+export function isAtHourlyLimit(state: ChatState, author: number, monotonicTime: number): boolean {
+  const sender = state.personNumbered(author);
+  return sender !== undefined && !hasAllowance(state, sender.key, monotonicTime, 1);
+}
+
 /** Returns the facts on which the next page of an escalation depends; undefined if it has nothing to page for. */
 function situationOf(state: ChatState, key: string, { time, monotonicTime }: Now) {
   const now = toPagingTime(state, time);
@@ -124,21 +130,26 @@ function situationOf(state: ChatState, key: string, { time, monotonicTime }: Now
   const escalation = state.table(AlertEscalations).get(key);
   const audience = audienceOf(state, cards, now - escalationStart(cards, now));
   const earlier = cards.some(({ paged }) => paged) ? (escalation?.recipients ?? []) : [];
-  const sender = state.personNumbered(first.author);
+  const lastPaged = earlier.slice(0, escalation?.lastPaged);
   return {
     now,
     cards,
     audience,
     earlier,
     history: escalation ?? NO_HISTORY,
-    hasNewRecipient: audience.people.slice(0, MAX_PAGED).some((one) => !earlier.includes(one)),
-    isOverAllowance: !audience.isTrusted && sender !== undefined && !hasAllowance(state, sender.key, monotonicTime, 1),
+    hasNewRecipient: audience.people.slice(0, MAX_PAGED).some((one) => !lastPaged.includes(one)),
+    isOverAllowance: !audience.isTrusted && isAtHourlyLimit(state, first.author, monotonicTime),
   };
 }
 type Facts = NonNullable<ReturnType<typeof situationOf>>;
 
 /** Returns the page that an escalation must send now, if any. */
 export function duePage(state: ChatState, key: string, now: Now): Page | undefined {
+  // A member can leave hundreds of cards waiting for their hourly limit. Finding all their recipients would slow every sweep.
+  const cards = state.table(PagingCards).find('unowned', key);
+  const author = cards[0]?.author ?? 0;
+  const mustWait = !trustedGroupOf(state, author) && isAtHourlyLimit(state, author, now.monotonicTime);
+  if (mustWait && !cards.some(isRepetition)) return undefined;
   const facts = situationOf(state, key, now);
   return facts && decide(facts, facts.now);
 }
@@ -150,7 +161,8 @@ export function openEscalations(state: ChatState): readonly string[] {
 
 /** Returns the cards of an escalation whose pages reach neither its groups nor an admin. */
 export function unreachableCards(state: ChatState, key: string, now: Now): readonly PagingCard[] {
-  const facts = situationOf(state, key, now);
+  const { author = 0 } = state.table(PagingCards).first('unowned', key) ?? {};
+  const facts = trustedGroupOf(state, author) && situationOf(state, key, now);
   return facts?.audience.leavesOutAdmins ? facts.cards.filter(({ paged }) => paged) : [];
 }
 
@@ -179,14 +191,17 @@ function sendPage(application: Application, { carrier, cards, history }: Page, f
   const { author, room, mentioned, index } = carrier;
   const sender = state.personNumbered(author);
   const people = audience.people.slice(0, MAX_PAGED).map((one) => state.personNumbered(one) as Person);
-  if (sender && !audience.isTrusted && people.length > 0 && !cards.every(isRepetition))
+  const isCounted = (!audience.isTrusted || mentioned) && !cards.every(isRepetition);
+  if (sender && isCounted && !isAtHourlyLimit(state, author, monotonicTime))
     useAllowance(state, sender.key, monotonicTime);
   for (const { key, rooms } of isConversation(room) ? [] : people)
     if (!rooms.has(room)) application.enter(state.editPerson(key), state.editRoom(room), undefined, sender?.nick);
 
   const recipients = [...new Set([...people.map(({ number }) => number), ...earlier])].slice(0, MAX_PAGED);
   const keptUntil = monotonicTime + HISTORY_MS;
-  state.table(AlertEscalations).put({ author, room, mentioned, ...history, recipients, keptUntil });
+  state
+    .table(AlertEscalations)
+    .put({ author, room, mentioned, ...history, recipients, lastPaged: people.length, keptUntil });
   const revision = state.position + 1;
   for (const card of cards) {
     const firstRevision = card.paged?.carrier === index ? card.paged.firstRevision : revision;
@@ -228,8 +243,10 @@ function stateOf(state: ChatState, card: PagingCard, facts: Facts | undefined): 
   if (unowned === 0) return shown === '' || shown.startsWith('acknowledged') ? undefined : { state: 'resolved' };
   if (snooze) return ownedBy(snooze.person, snooze.until);
   if (!facts?.cards.some((one) => one.index === index)) return undefined;
-  if (paged && isCarried(card, facts.cards))
-    return paged.carrier === index ? pagingState(card, facts) : { state: 'held', carrier: paged.carrier };
+  const carrier = isCarried(card, facts.cards) ? paged?.carrier : undefined;
+  if (carrier !== undefined && carrier !== index) return { state: 'held', carrier };
+  // Clients ring when a card begins to wait. So an alert that has ended and returned is held until its next page.
+  if (carrier === index && (shown === '' || shown.startsWith('waiting'))) return pagingState(card, facts);
   if (facts.isOverAllowance && !isRepetition(card)) return { state: 'over-allowance' };
   return { state: 'held', dueAt: toWallTime(state, dueAtOf(card, facts)) };
 }

@@ -6,6 +6,7 @@
 import type { Application } from '../../rules/application';
 import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import {
+  escalationKey,
   type Owner,
   type PagingCard,
   PagingCards,
@@ -166,7 +167,9 @@ export function refreshCard(
     // An alert that only returns continues its card's unanswered pages. Any other alert starts them anew.
     if (alerts.some(({ raised }) => raised.revision > (paged?.revision ?? 0))) paged = undefined;
   }
-  if (change.owner) paged = undefined;
+  // Other mentions make another escalation, whose first page must count against the sender's hourly limit.
+  const isMoved = before && escalationKey(before) !== escalationKey({ author, room, mentioned: mentioned ?? earlier });
+  if (change.owner || isMoved) paged = undefined;
   if (beginsToWait || (unowned > 0 && severity !== before?.severity)) follows = isFollowUp(application, card, severity);
   const summary = { unowned, severity, waitingSince, isFollowUp: follows, paged, owner, shown };
   const row = { author, room, cardKey, index, mentioned: mentioned ?? earlier, ...summary };

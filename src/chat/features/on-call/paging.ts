@@ -10,12 +10,13 @@ import { findPerson } from '../../rules/nicks';
 import {
   mayManageGroup,
   pagingRoomsOf,
+  refuseChange,
   refuseRoute,
   senderName,
   tellOnCall,
   trustedGroupOf,
 } from '../../rules/paging-rights';
-import { mayManageBot, notInRoom, refuseResponse, roomOf } from '../../rules/preconditions';
+import { mayManageBot, notInRoom, refuseResponse, requireAdmin, roomOf } from '../../rules/preconditions';
 import { mayRead, maySeeGroups } from '../../rules/visibility';
 import { AlertCards, AlertGroups } from '../../state/alerts';
 import {
@@ -141,31 +142,31 @@ function setWindow(application: Application, author: number, window: { person: n
   review(application, own);
 }
 
+/** Finds the numeric ID of a webhook that the sender may snooze. An admin may also snooze Synod's own alerts. */
+function senderToSnooze(request: Request, nick: PersonRef): number | Refusal {
+  if (nick === NOTICE_SENDER_NICK) return requireAdmin(request.state, request.actor, 'other') ?? 0;
+  const webhook = visibleWebhook(request, nick);
+  return 'code' in webhook ? webhook : (refuseOperator(request, webhook) ?? webhook.number);
+}
+
 const snoozeWebhook = command(
   'snooze-webhook',
   { nick: nameOrId, minutes: SnoozeMinutes },
   (request, { nick, minutes }): Result => {
     const { application, state, person, author } = request;
-    const webhook = visibleWebhook(request, nick);
-    if ('code' in webhook) return webhook;
-    const isSnoozed = state.table(PagingSettings).of(String(webhook.number)).snooze !== undefined;
-    const refusal = refuseOperator(request, webhook);
-    if (refusal || (minutes === 0 && !isSnoozed)) return refusal;
+    const number = senderToSnooze(request, nick);
+    if (typeof number !== 'number') return number;
+    if (minutes === 0 && !state.table(PagingSettings).of(String(number)).snooze) return undefined;
     const until = snoozeEnd(application, minutes);
+    const sender = senderName(state, number);
     const length = formatDuration(minutes * MINUTE_MS);
-    application.audit(author, until ? `snoozed ${webhook.nick} for ${length}` : `ended the snooze of ${webhook.nick}`);
-    setWindow(application, webhook.number, until ? { person: person.number, until } : undefined);
-    tellOnCall(application, webhook.number, person, snoozeNotice(person, `all alerts of ${webhook.nick}`, minutes));
+    application.audit(author, until ? `snoozed ${sender} for ${length}` : `ended the snooze of ${sender}`);
+    setWindow(application, number, until ? { person: person.number, until } : undefined);
+    tellOnCall(application, number, person, snoozeNotice(person, `all alerts of ${sender}`, minutes));
   },
 ).publish('open a maintenance window: the alerts of a bot or webhook page nobody for some minutes; 0 ends it');
 
 // ---- Settings -----------------------------------------------------------------------------------------------------
-
-/** Refuses somebody who may not change how a trusted webhook pages. Its owner alone may not. */
-export function refuseChange({ state, actor }: Asker, webhook: Person): Result {
-  const group = trustedGroupOf(state, webhook.number);
-  return group && !mayManageGroup(state, actor, group) ? refuse('only-managers-page', group.name) : undefined;
-}
 
 /** Sets or removes the group that a sender's alerts page, and applies that to the alerts that already fire. */
 function setRule(request: Request, author: number, group: UserGroup | undefined, severity: Severity): string {
@@ -200,11 +201,15 @@ export function setAlertGroup(request: Request, nick: PersonRef, name: string | 
   if ('code' in webhook) return refuse('not-your-bot', nick);
   const before = groupNumbered(state, state.table(AlertGroups).get(String(webhook.number))?.group ?? 0);
   const mayReplace = mayManageBot(state, actor, webhook) || !before || mayManageGroup(state, actor, before);
-  const refusal = mayReplace ? refuseChange(request, webhook) : refuse('only-managers-page', before.name);
+  const refusal = mayReplace ? refuseChange(state, actor, webhook) : refuse('only-managers-page', before.name);
   const group = refusal ?? groupToPage(request, webhook.number, pagingRoomsOf(state, webhook.number), name);
   if (group && 'code' in group) return group;
   if (!group && !before) return undefined;
   if (group) state.table(OwnBudgets).put({ key: webhook.key });
+  // Only an admin may leave a budget with a webhook that pages nobody.
+  else if (!state.actsAsAdmin(actor)) state.table(OwnBudgets).delete(webhook.key);
+  const settings = state.table(PagingSettings);
+  if (settings.of(String(webhook.number)).room) settings.merge({ author: webhook.number, room: '' });
   application.audit(author, setRule(request, webhook.number, group, severity));
 }
 
@@ -217,7 +222,7 @@ const setExpiry = command(
     if ('code' in webhook) return webhook;
     const isOwnAffair = !trustedGroupOf(state, webhook.number);
     if (isOwnAffair && !mayManageBot(state, actor, webhook)) return refuse('not-your-bot', nick);
-    const refusal = refuseChange(request, webhook);
+    const refusal = refuseChange(state, actor, webhook);
     if (refusal) return refusal;
     state.table(PagingSettings).merge({ author: webhook.number, expiryMinutes: minutes });
     const length = formatDuration(minutes * MINUTE_MS);
@@ -336,11 +341,25 @@ function run(application: Application): void {
   const { state, work } = application;
   for (const author of endedWindows(state, application)) setWindow(application, author, undefined);
   handleDueAlerts(application);
-  const due = openEscalations(state).flatMap((key) => duePage(state, key, application)?.carrier ?? []);
-  for (const [sent, carrier] of due.entries()) {
-    if (sent > 0 && work.isSpent) application.cleanUp = 'partial';
-    else review(application, [carrier]);
+  let sent = 0;
+  for (const key of longestWaitingFirst(state)) {
+    const page = duePage(state, key, application);
+    if (!page) continue;
+    if (sent > 0 && work.isSpent) {
+      application.cleanUp = 'partial';
+      return;
+    }
+    review(application, [page.carrier]);
+    sent += 1;
   }
+}
+
+/** Orders the open escalations by their last page, so that those which share an hourly limit take turns. */
+function longestWaitingFirst(state: ChatState): readonly string[] {
+  const cardsOf = (key: string) => state.table(PagingCards).find('unowned', key);
+  const lastAt = (key: string) => Math.min(...cardsOf(key).map(({ paged }) => paged?.lastAt ?? 0));
+  const waiting = openEscalations(state).map((key) => ({ key, since: lastAt(key) }));
+  return waiting.sort((a, b) => a.since - b.since).map(({ key }) => key);
 }
 
 export const paging = feature({
@@ -354,6 +373,9 @@ export const paging = feature({
   queries: [coverage],
   tables: [TrackedAlerts, PagingCards, AlertEscalations, PagingSettings, PagingClock],
   triggers: {
+    roomLeft(state, { number }, room) {
+      if (trustedGroupOf(state, number)) state.table(PagingSettings).merge({ author: number, room });
+    },
     clockSetBack(state, ms) {
       const clock = state.table(PagingClock);
       if (state.isEnabled(VERSION_0_6)) clock.put({ setBackMs: clock.of().setBackMs + ms });

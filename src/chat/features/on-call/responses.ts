@@ -8,7 +8,7 @@ import { pushTo } from '../../../lib/multimap';
 import type { Application, Request } from '../../rules/application';
 import type { Now, Result } from '../../rules/feature';
 import { tell } from '../../rules/notices';
-import { senderName } from '../../rules/paging-rights';
+import { isOutsider, senderName } from '../../rules/paging-rights';
 import { refuseResponse } from '../../rules/preconditions';
 import { isLockedOut, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
@@ -133,12 +133,12 @@ export function snoozeCard(
 
 // ---- Timed work ---------------------------------------------------------------------------------------------------
 
-/** Returns the alerts that have reached their `dueAt`, and those whose owner has lost access. */
+/** Returns the alerts that have reached their `dueAt`, and those whose owner has lost access to the chat or to their room. */
 export function dueAlerts(state: ChatState, { time }: Now): readonly TrackedAlert[] {
   const tracked = state.table(TrackedAlerts);
   const now = toPagingTime(state, time);
   const times = [...tracked.values('dueAt')].filter((at) => Number(at) <= now);
-  const owners = [...tracked.values('owner')].filter((one) => hasLeft(state, Number(one)));
+  const owners = [...tracked.values('owner')].filter((one) => !isWithOwner(state, tracked.first('owner', one)));
   const due = [
     ...times.flatMap((at) => tracked.find('dueAt', at)),
     ...owners.flatMap((one) => tracked.find('owner', one)),
@@ -151,12 +151,18 @@ export function hasLeft(state: ChatState, person: number): boolean {
   return !state.personNumbered(person) || isLockedOut(state, person);
 }
 
+/** Whether an alert has an owner who can still look after it. The owner of Synod's own alert also owns the admins' private copies. */
+function isWithOwner(state: ChatState, alert: TrackedAlert | undefined): boolean {
+  if (!alert?.owner || hasLeft(state, alert.owner.person)) return false;
+  const owner = state.personNumbered(alert.owner.person) as Person;
+  return alert.author === 0 || !isOutsider(owner, state.roomsByKey.get(alert.room) as Room);
+}
+
 /** Ends the snoozes that are over, forgets the alerts that have not returned, and reminds owners of what still fires. */
 export function handleDueAlerts(application: Application): void {
   const { state, time } = application;
   const due = dueAlerts(state, application);
-  const staysOwned = ({ isFiring, owner }: TrackedAlert) =>
-    isFiring && owner !== undefined && owner.snoozedUntil === undefined && !hasLeft(state, owner.person);
+  const staysOwned = (one: TrackedAlert) => one.isFiring && !one.owner?.snoozedUntil && isWithOwner(state, one);
   const released = due.filter((one) => !staysOwned(one));
   release(state, released);
   const firing = released.filter(({ isFiring }) => isFiring);

@@ -12,7 +12,7 @@ import { isStray, removeStrayBots, watchForMuting } from '../../rules/bot-owners
 import { event, feature, listed, messageKind, query, type Result, roomChange } from '../../rules/feature';
 import { findPerson, findPresent } from '../../rules/nicks';
 import { tell } from '../../rules/notices';
-import { refuseRoomOption } from '../../rules/paging-rights';
+import { refuseNewRoom, refuseRoomOption } from '../../rules/paging-rights';
 import {
   invitedTo,
   mayManageBot,
@@ -226,7 +226,8 @@ function letBotIn({ application, state, actor }: Request, bot: Person, room: Roo
   if (!mayManageBot(state, actor, bot)) return refuse('not-bot-owner', state.nickOf(bot.inviter), bot.nick);
   if (isStray(state, bot, room)) return refuse('owner-not-in-room', state.nickOf(bot.inviter), bot.nick, room.name);
   if (bot.rooms.size >= state.limits.roomsPerPerson) return refuse('other-in-too-many-rooms', bot.nick, bot.rooms.size);
-  return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
+  const refusal = refuseNewRoom(state, actor, bot, room) ?? refuseBotMembership(state, bot.key);
+  return refusal ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
 }
 
 const invited = query('invited', {
