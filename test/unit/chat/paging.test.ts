@@ -72,6 +72,14 @@ test('acknowledging an earlier page does not cover a card that only later pages 
   fire(world, 'db');
   const revision = world.state.position;
   expect(urgencies(pass(world, 5 * MINUTE_MS))).toEqual(['1 held', '2 waiting']);
-  const done = world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 2, revision });
-  expect([...urgencies(done), ...urgencies(pass(world, 2 * MINUTE_MS))]).toEqual(['2 acknowledged', '1 waiting']);
+  world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 2, revision });
+  expect(urgencies(pass(world, 2 * MINUTE_MS))).toEqual(['1 waiting']);
+});
+
+test('a maintenance window and a snooze that end in the same sweep cause one page', () => {
+  const world = withPhone();
+  for (const key of ['db', 'web']) fire(world, key);
+  world.does(BOB, { type: 'snooze', room: 'lobby', index: 2, minutes: 30 });
+  world.does(BOB, { type: 'snooze-webhook', nick: 'monitor', minutes: 30 });
+  expect(urgencies(world.sweep(HOUR_MS)).filter((one) => one.endsWith('waiting'))).toEqual(['1 waiting']);
 });

@@ -333,8 +333,9 @@ function isDue(state: ChatState, now: Now): boolean {
 /** Sends the pages that are due. Those that do not fit into the round's work budget are left to the next sweep, which follows at once. */
 function run(application: Application): void {
   const { state, work } = application;
-  for (const author of endedWindows(state, application)) setWindow(application, author, undefined);
+  // Snoozes end before maintenance windows do, so that one page combines all that then fires.
   handleDueAlerts(application);
+  for (const author of endedWindows(state, application)) setWindow(application, author, undefined);
   const due = openEscalations(state).flatMap((key) => duePage(state, key, application)?.carrier ?? []);
   for (const [sent, carrier] of due.entries()) {
     if (sent > 0 && work.isSpent) application.cleanUp = 'partial';
