@@ -11,7 +11,7 @@ import type { ChatImage } from '../../../src/chat/snapshot';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import type { ChatState } from '../../../src/chat/state/state';
 import type { DiskEvent } from '../../../src/chat/values/disk-events';
-import { type ChatEvent, eventsOf } from '../../../src/chat/values/events';
+import { type ChatEvent, eventsOf, type Outcome } from '../../../src/chat/values/events';
 import { NOTICE_SENDER, type PersonKey } from '../../../src/chat/values/ids';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../../src/paxos/ballot';
@@ -156,6 +156,10 @@ export class Checks {
   losses: string[] | undefined;
   /** Gets the events of each round as soon as it is chosen. */
   onRound: ((events: readonly ChatEvent[]) => void) | undefined;
+  /** Gets each chosen batch before `chat` has applied it. The function that it returns gets the results. */
+  beforeRound:
+    | ((round: number, batch: Batch) => (events: readonly ChatEvent[], outcomes: readonly Outcome[]) => void)
+    | undefined;
 
   /**
    * @param hosts the hosts of all servers
@@ -607,6 +611,7 @@ export class Checks {
         if (entry.type === 'incident') this.onDiskEvent(entry);
         if (entry.type === 'checkpoint') this.onCheckpointRequested(round);
       }
+      const afterRound = this.beforeRound?.(round, batch);
       const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       const advances = advancesIn(batch);
@@ -623,6 +628,7 @@ export class Checks {
       for (const number of accountsFrom(this.reference, GREEDY_KEY)) this.greedy.add(number);
       const events = eventsOf(runs.filter(({ kind }) => kind !== 'chunk'));
       this.onRound?.(events);
+      afterRound?.(events, outcomes);
       for (const { kind, room, position, index, target, text, session, seq, author, nick } of events) {
         // Record each post for the check that none is committed twice. Abusive accounts repeat their texts, so use their command's ID.
         if (kind === 'message' && nick === NOTICE_SENDER_NICK) this.onNotice(room, position, text);

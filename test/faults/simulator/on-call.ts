@@ -1,11 +1,11 @@
 /**
  * Checks paging under faults. A team posts, acknowledges and deletes urgent messages while its on-call groups change. Each gateway runs the
  * real push sender, and urgent-model.ts checks the log and the pushes that reach the devices. Waiting for an hour is cheap, because the
- * scenario only sets the wall clocks forward.
+ * scenario only sets the wall clocks forward. A monitor's alerts page the same groups (alert-pages.ts).
  */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { Client, type ConnectOptions } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
@@ -15,6 +15,7 @@ import { webMessage } from '../../../src/gateway/push/web-message';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { person } from '../../support/people';
 import { subscribing, VAPID } from '../../unit/chat/subscribing';
+import { ADD_MONITOR, ALERTS_ROOM, AlertPages, MONITOR, reportOf } from './alert-pages';
 import type { VirtualCluster } from './cluster';
 import { FIRST_ADMIN, GATEWAY } from './config';
 import { type FaultContext, pick } from './fault-context';
@@ -76,10 +77,11 @@ class Teammate {
     readonly nick: string,
     number: number,
     private readonly onConfirmed: (command: Command, nick: string) => void,
+    login: { readonly nick: string; readonly code?: string } = { nick },
   ) {
     this.process = cluster.process(new Host(nick));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
-    this.client = connect(cluster, this.process, number, { nick, device: 'phone', history: 0, onEvent });
+    this.client = connect(cluster, this.process, number, { ...login, device: 'phone', history: 0, onEvent });
   }
 
   post(...commands: readonly Command[]): void {
@@ -98,7 +100,7 @@ class Teammate {
   private onEvent(event: ClientEvent): void {
     if (event.type === 'message' && event.nick === NOTICE_SENDER_NICK && event.room === ROOM)
       this.outcomes.push([event.target ?? 0, 'the room is told']);
-    if (event.type === 'room-event' && event.event === 'urgency' && event.state !== 'waiting') {
+    if (event.type === 'room-event' && event.room === ROOM && event.event === 'urgency' && event.state !== 'waiting') {
       const { target = 0, state, nick } = event;
       this.outcomes.push([target, state === 'acknowledged' ? `${state} ${nick}` : state]);
     }
@@ -114,6 +116,8 @@ export class OnCall {
   private readonly random: Random;
   private readonly delays: readonly number[];
   private readonly model: UrgentModel;
+  private readonly alerts: AlertPages;
+  private monitor: Teammate | undefined;
   private readonly admin: Teammate;
   private readonly people: readonly Teammate[];
   /** The push sender of each gateway. A killed gateway's entry stays until the faults are over, as its last commands may still commit. */
@@ -136,6 +140,7 @@ export class OnCall {
     const delaysMs = this.delays.map((minutes) => minutes * MINUTE_MS);
     this.model = new UrgentModel(delaysMs, cluster.checks.paths);
     cluster.checks.onRound = (events) => this.model.onRound(events);
+    this.alerts = new AlertPages(cluster, seed, NICKS);
     const onConfirmed = this.onConfirmed.bind(this);
     this.admin = new Teammate(cluster, FIRST_ADMIN.nick, FIRST_ADMIN.number, onConfirmed);
     this.people = NICKS.map((nick, at) => new Teammate(cluster, nick, 9300 + at, onConfirmed));
@@ -148,13 +153,15 @@ export class OnCall {
   async setUp(): Promise<void> {
     const { cluster, admin, people } = this;
     this.startSenders();
-    await this.settle('the start', RECOVERED_MS, () => !!this.sending && cluster.checks.version >= VERSION_0_5);
+    await this.settle('the start', RECOVERED_MS, () => !!this.sending && cluster.checks.version >= VERSION_0_6);
     for (const one of people) one.post(JOIN, subscribing(one.nick, { form: 'web' }), ...(SETTINGS[one.nick] ?? []));
     await this.settle('the start', ON_TIME_MS);
     admin.post(JOIN, ...CHAIN.map((group) => this.newMembers(group)));
     for (const [at, afterMinutes] of this.delays.entries())
       admin.post({ type: 'set-group-fallback', group: CHAIN[at] ?? '', fallback: CHAIN[at + 1] ?? '', afterMinutes });
+    admin.post(...ADD_MONITOR);
     await this.settle('the start', ON_TIME_MS);
+    this.monitor = new Teammate(cluster, MONITOR.nick, MONITOR.number, () => {}, { nick: '', code: MONITOR.code });
     const [error] = [admin, ...people].flatMap(({ errors }) => errors);
     if (error) throw new Violation('no errors', `the team was told: ${error}`);
   }
@@ -165,6 +172,8 @@ export class OnCall {
     faults.later((2 * this.random.next() * durationMs) / ACTS, () => {
       this.startSenders();
       this.act();
+      const [nick, command] = this.alerts.nextCommand();
+      this.everybody.find((one) => one.nick === nick)?.post(command);
       this.talk(faults, durationMs);
     });
   }
@@ -184,6 +193,8 @@ export class OnCall {
     await this.settle('the faults', RECOVERED_MS, () => isEqual() && isAwake() && !!this.sending);
     for (const gateway of this.senders.keys()) if (!gateway.process.isAlive) this.senders.delete(gateway);
 
+    // This alert is never answered, so it must page throughout the final phase.
+    this.monitor?.post(reportOf('Unanswered', 'firing', 'critical'));
     await this.pageNow('@oncall');
     await this.settle('a post', ON_TIME_MS);
     for (let steps = 2; steps > 0; steps -= 1) {
@@ -222,6 +233,10 @@ export class OnCall {
     }
   }
 
+  private get everybody(): readonly Teammate[] {
+    return [this.admin, ...this.people, ...(this.monitor ? [this.monitor] : [])];
+  }
+
   private get sending(): VirtualGateway | undefined {
     const [one, another] = this.cluster.gateways.filter((gateway) => this.senders.get(gateway)?.isSending);
     return another ? undefined : one;
@@ -229,13 +244,14 @@ export class OnCall {
 
   /** Waits until every command has an outcome, all due escalation steps and pushes have happened, and everybody has seen the results. */
   private async settle(after: string, withinMs: number, isReady = () => true): Promise<void> {
-    const { cluster, model, admin, people } = this;
+    const { cluster, model, people } = this;
     const missing = () => [
+      ...this.alerts.missing(this.failing < 1),
       ...model.missing(cluster.wallMs, this.failing < 1),
       ...[...this.confirmed].flatMap(({ state, index }) =>
         state === 'waiting' || state === 'unanswered' ? `the confirmed acknowledgement of message ${index}` : [],
       ),
-      ...[admin, ...people].flatMap(({ nick, pending }) => (pending.size > 0 ? `an answer to ${nick}` : [])),
+      ...this.everybody.flatMap(({ nick, pending }) => (pending.size > 0 ? `an answer to ${nick}` : [])),
       ...[...model.messages.values()].flatMap((message) =>
         people
           .filter((one) => message.state !== 'deleted' && one.nick !== ROAMER && !one.hasSeen(message))
@@ -329,10 +345,11 @@ export class OnCall {
       const { process: machine, multiplexer: sharedConnection } = gateway;
       const deliver: Deliver = ({ nick }, payload) =>
         new Promise((resolve) => {
-          const { room, index, time } = JSON.parse(payload);
+          const { room, index, time, isUrgent } = JSON.parse(payload);
           let onTaken = () => {};
           try {
             if (room === ROOM) onTaken = model.onPush(machine.pid, nick, index, time);
+            if (room === ALERTS_ROOM && isUrgent) onTaken = this.alerts.model.onPush(nick, room, index, true);
           } catch (error) {
             cluster.fail('a push', error);
           }

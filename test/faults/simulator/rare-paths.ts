@@ -83,6 +83,7 @@ export const RARE_PATHS = [
   'an urgent message repeated after the clocks were set back',
   'an acknowledgement that came second',
   'a push under way when its urgent message ended',
+  'several cards combined in one page',
   'an alert back on its card',
   'a storm of alerts counted on one card',
 ] as const;

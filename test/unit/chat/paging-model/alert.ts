@@ -29,7 +29,7 @@ interface Possibility {
   readonly raised: number;
   readonly owner?: Owner;
   /** When an alert that has ended is forgotten. */
-  readonly keptUntil?: number;
+  readonly keptUntil?: number | undefined;
 }
 const FORGOTTEN: Possibility = { raised: Number.POSITIVE_INFINITY, keptUntil: 0 };
 

@@ -207,6 +207,6 @@ export class WatchedChat {
 
   private fail(what: string): never {
     this.note(what);
-    throw new Error(`${what}\n\nminutes\n${this.lines.slice(-SHOWN_LINES).join('\n')}`);
+    throw new Error(`the paging model objects: ${what}\n\nminutes\n${this.lines.slice(-SHOWN_LINES).join('\n')}`);
   }
 }

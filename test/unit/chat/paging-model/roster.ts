@@ -20,7 +20,7 @@ export interface Room {
 
 interface Group {
   members: readonly string[];
-  fallback?: { readonly group: string; readonly afterMs: number };
+  fallback?: { readonly group: string; readonly afterMs: number } | undefined;
 }
 
 export class Roster {

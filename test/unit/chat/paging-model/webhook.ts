@@ -141,6 +141,8 @@ export class Webhook {
       if (mustPage.includes(alert)) alert.wait ??= { since: this.clock.now };
       else if (alert.isFiring) alert.wait = undefined;
     }
+    // A push is withdrawn when its card stops paging. If the card's alerts return, they wait for the next repetition.
+    if (!mustPage.some(({ index }) => index === this.last.index)) this.last.unpushed.clear();
     for (const one of this.escalations.values())
       one.orphanedAt = mayPage.some(({ index }) => index === one.carrier)
         ? undefined

@@ -1,0 +1,62 @@
+/** The ways in which 0.5.0 lost pages (ADR 100), as changes to the present code. The paging model must find each of them. */
+
+import type { Mutant } from '../../../faults/simulator/mutants';
+
+const ON_CALL = 'src/chat/features/on-call';
+
+export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
+  fault('an-alert-that-joins-an-acknowledged-card-never-pages', 1, `${ON_CALL}/ownership.ts`, {
+    from: 'const unowned = counts.reduce(',
+    to: 'const unowned = before?.owner && !wasWaiting ? 0 : counts.reduce(',
+  }),
+  fault('an-acknowledgement-cancels-held-pages', 1, `${ON_CALL}/responses.ts`, {
+    from: '  const unowned = alerts.filter(({ owner }) => !owner);',
+    to: `  const held = sameSender.flatMap((one) => (one.paged ? [] : alertsShown(state, one, state.position)));
+         const unowned = [...alerts, ...held].filter(({ owner }) => !owner);`,
+  }),
+  fault('an-acknowledgement-never-expires', 1, `${ON_CALL}/ownership.ts`, {
+    from: 'owner.snoozedUntil ?? owner.at + expiryMs',
+    to: 'owner.snoozedUntil ?? Number.POSITIVE_INFINITY',
+  }),
+  fault('paging-gives-up-after-an-hour', 1, `${ON_CALL}/decision.ts`, {
+    from: 'const LATE_REPEAT_MS = 30 * MINUTE_MS;',
+    to: 'const LATE_REPEAT_MS = 1000 * HOUR_MS;',
+  }),
+  fault('an-outage-skips-the-fallback', 18, `${ON_CALL}/escalation.ts`, {
+    from: 'now - escalationStart(cards, now));',
+    to: 'cards.some(({ paged }) => paged && now - paged.lastAt > HOUR_MS) ? 0 : now - escalationStart(cards, now));',
+  }),
+  fault('a-warning-keeps-a-resolved-alert-paging', 15, `${ON_CALL}/ownership.ts`, {
+    from: 'const severities = pagingSeverities(state, author, mentioned ?? earlier);',
+    to: 'const severities = wasWaiting ? SEVERITIES : pagingSeverities(state, author, mentioned ?? earlier);',
+  }),
+  fault('somebody-outside-the-room-is-not-paged', 13, `${ON_CALL}/coverage.ts`, {
+    from: '!person.rooms.has(room.key) && !mayBeAdded',
+    to: '!person.rooms.has(room.key)',
+  }),
+  fault('the-fallback-waits-for-somebody-without-a-device', 16, `${ON_CALL}/coverage.ts`, {
+    from: 'if (level.recipients.some(isReached)) afterMs',
+    to: 'if (level.recipients.some(isPaged)) afterMs',
+  }),
+  fault('the-room-of-a-heartbeat-can-be-archived', 16, 'src/chat/rules/paging-rights.ts', {
+    from: "if (option === 'archived') return refuseClosingRoom(state, room);",
+    to: '',
+  }),
+  fault('another-webhook-uses-up-the-pages', 2, `${ON_CALL}/escalation.ts`, {
+    from: '!audience.isTrusted && sender !== undefined && !hasAllowance(state, sender.key,',
+    to: 'sender !== undefined && !hasAllowance(state, sender.inviter,',
+  }),
+  fault('a-guest-ends-the-page', 1, `${ON_CALL}/responses.ts`, {
+    from: "if (person.role === 'guest') return refuse('guest-not-paged');",
+    to: '',
+  }),
+  fault('a-heartbeat-that-is-resolved-by-hand-stays-resolved', 18, 'src/chat/features/alerts/heartbeats.ts', {
+    from: '|| hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);',
+    to: '|| hasLostAlert(state, row);',
+  }),
+];
+
+/** @param seed a seed with which the property is known to find the fault */
+function fault(name: string, seed: number, path: string, change: { from: string; to: string }) {
+  return { name, seed, changes: [{ path, ...change }] };
+}
