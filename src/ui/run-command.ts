@@ -31,7 +31,7 @@ import {
   UNCONFIRMED,
   withTargetMessage,
 } from '../client/commands/target-message';
-import { acknowledgementOf } from '../client/session/acknowledgement';
+import { acknowledgementOf } from '../chat/values/acknowledgement';
 import type { MessageEvent } from '../client/session/events';
 import { kindOf } from '../client/session/log-events';
 import type { Query } from '../client/session/queries';

@@ -2,7 +2,7 @@
 
 import { isConversation, isGroup, nicksIn } from '../../chat/values/names';
 import { clipped } from '../../chat/values/text';
-import { revisionOf } from '../session/acknowledgement';
+import { revisionOf } from '../../chat/values/acknowledgement';
 import type { MessageEvent } from '../session/events';
 import { linkTo } from './history-location';
 import { plainOf } from './markdown';

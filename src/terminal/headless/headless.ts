@@ -20,7 +20,7 @@ import {
   NOTHING_TO_ACKNOWLEDGE,
   withTargetMessage,
 } from '../../client/commands/target-message';
-import { acknowledgementOf, revisionOf } from '../../client/session/acknowledgement';
+import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import {
   type ClientEvent,

@@ -4,7 +4,7 @@
  */
 
 import { fold } from '../../chat/values/names';
-import { acknowledgementOf } from '../../client/session/acknowledgement';
+import { acknowledgementOf } from '../../chat/values/acknowledgement';
 import type { RoomEvent } from '../../client/session/events';
 import { isSafariEndpoint, type Note } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';

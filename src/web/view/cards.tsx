@@ -4,7 +4,7 @@ import type { RenderableProps } from 'preact';
 import type { AlertStatus } from '../../chat/values/alerts';
 import type { Card, CardColor } from '../../chat/values/cards';
 import { window } from '../../client/commands/actions';
-import { revisionOf } from '../../client/session/acknowledgement';
+import { revisionOf } from '../../chat/values/acknowledgement';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { hostOf } from '../../client/text/links';

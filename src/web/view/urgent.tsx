@@ -2,7 +2,7 @@
 
 import { useContext } from 'preact/hooks';
 import { isOpen } from '../../chat/values/urgency';
-import { acknowledgementOf, revisionOf } from '../../client/session/acknowledgement';
+import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement';
 import type { MessageEvent } from '../../client/session/events';
 import { urgencyText } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';

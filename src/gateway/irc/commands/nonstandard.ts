@@ -5,7 +5,7 @@ import { LEVELS } from '../../../chat/values/notification-levels';
 import { formatUrgency } from '../../../chat/values/urgency';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { parseInput } from '../../../client/commands/input';
-import { acknowledgementOf } from '../../../client/session/acknowledgement';
+import { acknowledgementOf } from '../../../chat/values/acknowledgement';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
 import { plain } from '../../../client/text/irc';
 import type { Connection } from '../connection';

@@ -1,10 +1,16 @@
 /** Builds the command that acknowledges a message. For an alert's card it covers only what the person was shown (ADR 100). */
 
-import type { ByName, WhichMessage } from '../../chat/values/room-address';
-import type { MessageEvent } from './events';
+import type { AlertStatus } from './alerts';
+import type { ByName, WhichMessage } from './room-address';
+import type { Urgency } from './urgency';
+
+interface Displayed {
+  readonly alert?: AlertStatus | undefined;
+  readonly urgency?: Urgency | undefined;
+}
 
 /** The revision of a card as it is displayed. Other messages have none, and neither do cards from before 0.6.0. */
-export function revisionOf(message: Pick<MessageEvent, 'alert' | 'urgency'> | undefined): number | undefined {
+export function revisionOf(message: Displayed | undefined): number | undefined {
   return Math.max(message?.alert?.revision ?? 0, message?.urgency?.revision ?? 0) || undefined;
 }
 
