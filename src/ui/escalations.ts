@@ -6,9 +6,9 @@
 
 import { queryOf, type RowsOf } from '../chat/api/queries';
 import { isPaused } from '../chat/features/settings/quiet-hours';
+import { revisionOf } from '../chat/values/acknowledgement';
 import { roomLabel } from '../chat/values/names';
 import { isOpen } from '../chat/values/urgency';
-import { revisionOf } from '../chat/values/acknowledgement';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../client/session/events';
 import { messageQuery } from '../client/session/queries';
 import { nameOf, withMentionNames } from '../client/text/names';

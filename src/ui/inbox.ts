@@ -3,10 +3,10 @@
 import { clockOf, formatDay } from '#local-times';
 import { queryOf } from '../chat/api/queries';
 import { isPaused } from '../chat/features/settings/quiet-hours';
+import { acknowledgementOf, revisionOf } from '../chat/values/acknowledgement';
 import { isConversation } from '../chat/values/names';
 import { DELETED_TEXT } from '../chat/values/retention';
 import type { WhichMessage } from '../chat/values/room-address';
-import { acknowledgementOf, revisionOf } from '../chat/values/acknowledgement';
 import type { AnswerEvent, ClientEvent, InboxEvent, InboxItem } from '../client/session/events';
 import { expiredMessage } from '../client/session/inbox';
 import { messageQuery } from '../client/session/queries';

@@ -2,6 +2,7 @@
 
 import type { Command } from '../chat/api/commands';
 import { type ArgsOf, queryOf } from '../chat/api/queries';
+import { acknowledgementOf } from '../chat/values/acknowledgement';
 import { MAX_IN_CONVERSATION, MAX_LOADED_MEMBERS, MINUTE_MS } from '../chat/values/limits';
 import { findMentions } from '../chat/values/mentions';
 import {
@@ -31,7 +32,6 @@ import {
   UNCONFIRMED,
   withTargetMessage,
 } from '../client/commands/target-message';
-import { acknowledgementOf } from '../chat/values/acknowledgement';
 import type { MessageEvent } from '../client/session/events';
 import { kindOf } from '../client/session/log-events';
 import type { Query } from '../client/session/queries';

@@ -1,8 +1,8 @@
 /** Builds a message's browser notification. Open tabs and Web Push both use this code, so that duplicates can be recognized. */
 
+import { revisionOf } from '../../chat/values/acknowledgement';
 import { isConversation, isGroup, nicksIn } from '../../chat/values/names';
 import { clipped } from '../../chat/values/text';
-import { revisionOf } from '../../chat/values/acknowledgement';
 import type { MessageEvent } from '../session/events';
 import { linkTo } from './history-location';
 import { plainOf } from './markdown';

@@ -7,6 +7,7 @@ import { type Command, type CommandOf, needsConfirmation } from '../../chat/api/
 import { queryOf, type RowsOf } from '../../chat/api/queries';
 import { isPaused } from '../../chat/features/settings/quiet-hours';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings/settings';
+import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement';
 import { fold, isConversation } from '../../chat/values/names';
 import { type Level, usualLevel } from '../../chat/values/notification-levels';
 import type { ByName, WhichMessage } from '../../chat/values/room-address';
@@ -20,7 +21,6 @@ import {
   NOTHING_TO_ACKNOWLEDGE,
   withTargetMessage,
 } from '../../client/commands/target-message';
-import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import {
   type ClientEvent,

@@ -3,8 +3,8 @@
  * and closes notifications for messages read here. worker/push.ts displays them.
  */
 
-import { fold } from '../../chat/values/names';
 import { acknowledgementOf } from '../../chat/values/acknowledgement';
+import { fold } from '../../chat/values/names';
 import type { RoomEvent } from '../../client/session/events';
 import { isSafariEndpoint, type Note } from '../../client/text/notifications';
 import { keyText } from '../../lib/signer';

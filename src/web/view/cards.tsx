@@ -1,10 +1,10 @@
 /** Draws the cards of a message (ADR 83), and the state and buttons of an alert (ADR 84). Loaded lazily. */
 
 import type { RenderableProps } from 'preact';
+import { revisionOf } from '../../chat/values/acknowledgement';
 import type { AlertStatus } from '../../chat/values/alerts';
 import type { Card, CardColor } from '../../chat/values/cards';
 import { window } from '../../client/commands/actions';
-import { revisionOf } from '../../chat/values/acknowledgement';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { hostOf } from '../../client/text/links';

@@ -1,8 +1,8 @@
 /** Urgent messages (ADR 81): the status line below each one, and the banner for a user who is being paged. */
 
 import { useContext } from 'preact/hooks';
-import { isOpen } from '../../chat/values/urgency';
 import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement';
+import { isOpen } from '../../chat/values/urgency';
 import type { MessageEvent } from '../../client/session/events';
 import { urgencyText } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';

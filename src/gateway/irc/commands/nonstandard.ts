@@ -1,11 +1,11 @@
 /** Commands for features that standard IRC lacks: devices, notifications and locks. All but WEBPUSH answer with notices. */
 
 import { type ArgsParameter, type QueryKind, queryOf } from '../../../chat/api/queries';
+import { acknowledgementOf } from '../../../chat/values/acknowledgement';
 import { LEVELS } from '../../../chat/values/notification-levels';
 import { formatUrgency } from '../../../chat/values/urgency';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { parseInput } from '../../../client/commands/input';
-import { acknowledgementOf } from '../../../chat/values/acknowledgement';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
 import { plain } from '../../../client/text/irc';
 import type { Connection } from '../connection';
