@@ -79,7 +79,7 @@ const urgent = (session: string) => (world: World) =>
 
 /** Reports four urgent alerts. Three of them page, and the fourth is held back. */
 const storm = (session: string) => (world: World) => {
-  for (const key of ['a', 'b', 'c', 'd'])
+  for (const key of ['a', 'b', 'c', 'd', 'e'])
     post(world, session, alert({ key }, { card: { title: '@carol' }, urgent: true }));
 };
 
@@ -248,13 +248,13 @@ describe('alerts that stop paging because their sender has lost access', () => {
   test('become unanswered, get a reply that notifies the people who were paged, and cause one notice to the admins', () => {
     const world = withMax();
     storm(HOOK)(world);
-    expect(urgencies(must(world, ALICE, REMOVAL))).toEqual([1, 2, 3, 4].map((index) => `${index} unanswered`));
+    expect(urgencies(must(world, ALICE, REMOVAL))).toEqual([1, 2, 3, 4, 5].map((index) => `${index} unanswered`));
     pass(world, MINUTE_MS);
     const replies = repliesIn(world).map(
       (run) => `${run.nick} to ${run.target}: ${nicksOf(world, storedDetails(run).notified?.mention)}`,
     );
-    expect(replies).toEqual([1, 2, 3].map((index) => `${NOTICE_SENDER_NICK} to ${index}: carol`));
-    expect(noticesTo(world, ALICE)).toEqual([expect.stringMatching(/^hook has lost access.* 4 open alert cards/)]);
+    expect(replies).toEqual([1, 2, 3, 4].map((index) => `${NOTICE_SENDER_NICK} to ${index}: carol`));
+    expect(noticesTo(world, ALICE)).toEqual([expect.stringMatching(/^hook has lost access.* 5 open alert cards/)]);
   });
 
   test("are reported to the webhook's owner if the owner still has access, and not to the admins", () => {

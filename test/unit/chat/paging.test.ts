@@ -72,8 +72,8 @@ test('acknowledging an earlier page does not cover a card that only later pages 
   fire(world, 'db');
   const revision = world.state.position;
   expect(urgencies(pass(world, 5 * MINUTE_MS))).toEqual(['1 held', '2 waiting']);
-  world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 2, revision });
-  expect(urgencies(pass(world, 2 * MINUTE_MS))).toEqual(['1 waiting']);
+  const done = world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 2, revision });
+  expect(urgencies(done)).toEqual(['1 waiting', '2 acknowledged']);
 });
 
 test('a maintenance window and a snooze that end in the same sweep cause one page', () => {

@@ -92,9 +92,13 @@ describe('a command that opens a gap', () => {
   test.each<[string, Command]>([
     ['add-to-room', { type: 'add-to-room', room: 'secret', nick: 'rota' }],
     ['invite-to-room', { type: 'invite-to-room', room: 'secret', nick: 'rota' }],
-  ])('tells its sender if it brings a bot that pages into a private room with %s', (_, command) => {
+  ])('tells its sender if it brings an untrusted bot that pages into a private room with %s', (_, command) => {
     const world = staffed();
-    must(world, ALICE, setGroup('leads', 'carol'), route('leads', 'rota'));
+    must(world, ALICE, setGroup('leads', 'carol'), route('leads', 'rota'), {
+      type: 'set-bot-budget',
+      nick: 'rota',
+      own: false,
+    });
     must(world, BOB, { type: 'join', room: 'secret', create: true }, roomOption('invite-only', 'secret'));
     expect(noticesTo(BOB, must(world, BOB, command))).toEqual([expect.stringContaining('carol is not in the room')]);
   });

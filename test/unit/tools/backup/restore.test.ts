@@ -265,15 +265,16 @@ test.each([VERSION_0_5, VERSION_0_6])(
   'the alerts in a backup of protocol version %i stay open after a restore, and page only after their next report',
   async (version) => {
     const before = monitored(version);
-    const keys = ['web', 'mail', 'disk', 'db'];
+    const keys = ['web', 'mail', 'disk', 'dns', 'db'];
     for (const key of keys) report(before, { key, severity: 'critical' });
     const { chat, round } = await restore(await backupOf(before));
     const world = Object.assign(new World(), { state: chat, round, timeMs: before.timeMs });
     world.apply({ type: 'log-id', id: id(0xeee), version }, { type: 'version', version: VERSION_0_6 });
-    // The fourth card was held back. The others must no longer say that they are paging.
-    expect(urgencies(pass(world, HOUR_MS))).toEqual(['1 unanswered', '2 unanswered', '3 unanswered']);
-    expect(openAlerts(world)).toHaveLength(4);
+    // The last cards were held back. The others must no longer say that they are paging.
+    const paging = version === VERSION_0_5 ? [1, 2, 3] : [1, 2, 3, 4];
+    expect(urgencies(pass(world, HOUR_MS))).toEqual(paging.map((index) => `${index} unanswered`));
+    expect(openAlerts(world)).toHaveLength(5);
     expect(world.knock(HOOK, '', { code: code('monitor') })).toBe('in');
-    expect(urgencies(report(world, { key: 'db', severity: 'critical' }))).toEqual(['4 waiting']);
+    expect(urgencies(report(world, { key: 'db', severity: 'critical' }))).toEqual(['5 waiting']);
   },
 );
