@@ -148,8 +148,11 @@ export class WatchedChat {
       const isReplacement = kind === 'message' && alert && /^An alert whose card/.test(cards[0].title);
       model.onEvent(event, isReplacement ? this.keyOn(event) : undefined);
       if (!revision || !this.floors.has(room)) continue;
-      this.shown.push({ room, index: target || index, revision });
-      if (state === 'waiting') this.pages.push({ room, index: target || index, revision });
+      // A client names the higher one of the revisions of a card and of its urgency.
+      const before = this.shown.findLast((one) => one.room === room && one.index === (target || index));
+      const card = { room, index: target || index, revision: Math.max(revision, before?.revision ?? 0) };
+      this.shown.push(card);
+      if (state === 'waiting') this.pages.push(card);
     }
     for (const { kind, room, target } of events) if (kind === 'delete') model.onDeleted(room, (one) => one === target);
     for (const [room, before] of this.floors) {

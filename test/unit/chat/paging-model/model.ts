@@ -180,7 +180,7 @@ export class PagingModel {
     const { index } = command;
     const webhook = this.webhookOf(command.room, index);
     // What a guest who was not paged sends must change nothing, so the model goes on expecting the pages.
-    if (!webhook || (this.roster.people.get(by)?.role === 'guest' && !webhook.everPaged.has(by))) return;
+    if (!webhook || (this.roster.people.get(by)?.role === 'guest' && !webhook.involved.has(by))) return;
     const alerts = webhook.all.filter((one) => one.index === index);
     if (command.type === 'acknowledge') webhook.respond({ nick: by, at: now }, index, undefined);
     if (command.type === 'acknowledge-alerts') webhook.respond({ nick: by, at: now }, index, command.revision);
@@ -263,8 +263,8 @@ export class PagingModel {
   onPush(nick: string, room: string, index: number, mayBeLate: boolean): () => void {
     const webhook = this.webhookOf(room, index);
     if (!webhook) return () => {};
-    const { last, everPaged, mayPage } = webhook;
-    if (!everPaged.has(nick) || (!mayBeLate && !mayPage.some((one) => one.index === index)))
+    const { last, involved, mayPage } = webhook;
+    if (!involved.has(nick) || (!mayBeLate && !mayPage.some((one) => one.index === index)))
       this.fail(`${nick} must not get a push for card ${index} of ${webhook.nick}`);
     return () => void (last.index === index && last.unpushed.delete(nick));
   }

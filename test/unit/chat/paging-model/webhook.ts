@@ -39,8 +39,8 @@ export class Webhook {
   readonly alerts = new Map<string, Alert>();
   /** The message index of the latest card with each key. */
   readonly indexes = new Map<string, number>();
-  /** Everybody whom it has ever paged, and those who may already know of its present escalation. */
-  readonly everPaged = new Set<string>();
+  /** Everybody whom it has ever paged or who has answered it, and those who may already know of its present escalation. */
+  readonly involved = new Set<string>();
   private told = new Set<string>();
   /** Its latest page, and the recipients whose devices have not had it yet. */
   last = { at: Number.NEGATIVE_INFINITY, index: 0, called: [] as readonly string[], unpushed: new Set<string>() };
@@ -105,6 +105,7 @@ export class Webhook {
       alert.isReleased = false;
     }
     this.answered.add(index);
+    this.involved.add(by.nick);
   }
 
   /** Takes these alerts from the owners whose time is over. */
@@ -211,7 +212,7 @@ export class Webhook {
     }
     this.last = { at: now, index, called, unpushed: new Set(called) };
     for (const nick of called) {
-      this.everPaged.add(nick);
+      this.involved.add(nick);
       this.room.members.add(nick);
     }
   }
