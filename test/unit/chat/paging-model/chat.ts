@@ -16,8 +16,6 @@ import { VAPID } from '../subscribing';
 import { ALICE, code, type Done, id, World } from '../world';
 import { PagingModel } from './model';
 
-/** The leader asks this often whether a sweep is due. The ticks are longer while no heartbeat would take that for an outage. */
-const TICK_MS = { withHeartbeat: 30_000, otherwise: MINUTE_MS };
 /** The log keeps this many of its latest lines for the message of a failure. */
 const SHOWN_LINES = 60;
 
@@ -33,7 +31,6 @@ export class WatchedChat {
   /** Every state of a card that clients were shown, and those among them that were pages. The latest come last. */
   readonly shown: Shown[] = [];
   readonly pages: Shown[] = [];
-  hasHeartbeat = false;
   private readonly world = new World({ ...FIRST_LIMITS, sessionTtlMs: 365 * DAY_MS });
   private readonly sessions = new Map<string, string>();
   /** The accounts of which the model knows nothing. */
@@ -88,9 +85,8 @@ export class WatchedChat {
     return !refusal;
   }
 
-  /** Lets time pass, and checks after each tick that no page is overdue. */
-  wait(ms: number): void {
-    const tickMs = this.hasHeartbeat ? TICK_MS.withHeartbeat : TICK_MS.otherwise;
+  /** Lets time pass. At each tick the leader sweeps if anything is due, and then no page may be overdue. */
+  wait(ms: number, tickMs: number): void {
     for (let left = ms; left > 0; left -= tickMs) {
       this.world.timeMs += Math.min(left, tickMs);
       this.advance(Math.min(left, tickMs));

@@ -55,8 +55,7 @@ class Team {
       chat.enter(nick, nick === 'builds' ? 'unwatched' : 'webhook');
       if (nick !== 'builds') this.admin({ type: 'set-alert-group', nick, group: 'oncall', severity: 'error' });
     }
-    chat.hasHeartbeat = heartbeatMinutes > 0;
-    if (chat.hasHeartbeat) this.admin({ type: 'set-heartbeat', nick: 'watchdog', seconds: 60 * heartbeatMinutes });
+    if (heartbeatMinutes > 0) this.admin({ type: 'set-heartbeat', nick: 'watchdog', seconds: 60 * heartbeatMinutes });
   }
 
   get people(): readonly string[] {
@@ -100,9 +99,11 @@ class Team {
     const { chat, repeatMinutes, heartbeatMinutes } = this;
     const beats = heartbeatMinutes > 0 && this.isWatchdogAlive;
     const sliceMinutes = beats ? heartbeatMinutes - 1 : repeatMinutes;
+    // Long ticks make hours cheap, but a heartbeat would take them for outages.
+    const tickMs = heartbeatMinutes > 0 ? 40_000 : minutes > 120 ? 5 * MINUTE_MS : MINUTE_MS;
     for (let left = minutes, quiet = 0; left > 0; left -= sliceMinutes) {
       if (beats) chat.send('watchdog', { type: 'heartbeat' });
-      chat.wait(Math.min(left, sliceMinutes) * MINUTE_MS);
+      chat.wait(Math.min(left, sliceMinutes) * MINUTE_MS, tickMs);
       quiet += Math.min(left, sliceMinutes);
       if (quiet < repeatMinutes) continue;
       quiet = 0;
@@ -277,7 +278,7 @@ const step = fc.oneof(
 /** The property: whatever happens, the model finds no page too many and none missing. */
 export const pagingProperty = fc.property(
   fc.constantFrom(60, 5, 240),
-  fc.constantFrom(0, 0, 5, 45),
+  fc.constantFrom(0, 0, 0, 0, 5, 45),
   fc.array(step, { maxLength: 120, size: 'max' }),
   (repeatMinutes, heartbeatMinutes, steps) => {
     const team = new Team(repeatMinutes, heartbeatMinutes);

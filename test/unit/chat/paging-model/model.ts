@@ -10,7 +10,7 @@
  * | an alert begins or worsens, or its acknowledgement expires     | at once, or 2 minutes after the webhook's last page  |
  * | the same, on an acknowledged card or in a rolling outage       | within 5, then 15, then 30 minutes                   |
  * | the same, on a card whose pages are unanswered                 | with the next repetition                             |
- * | a snooze or a maintenance window ends, or the owner is removed | at once, or 2 minutes after the last page            |
+ * | a snooze or a maintenance window ends, or the owner must leave | at once, or 2 minutes after the last page            |
  * | nobody has answered                                            | every 5 minutes for an hour, then every 30 minutes   |
  * | the card that carried the page is resolved or answered         | at once, or 2 minutes after the last page            |
  * | a fallback is due, or somebody else is on call                 | at once, to these people                             |
@@ -83,7 +83,7 @@ export class PagingModel {
       for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
       for (const webhook of this.webhooks.values()) {
         if (webhook.window && isOver(webhook.window)) webhook.setWindow(undefined);
-        webhook.release(webhook.all, isOver);
+        webhook.release(webhook.all, (owner) => isOver(owner) || !webhook.mayKnow(owner.nick));
       }
     });
   }

@@ -43,8 +43,8 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     to: '',
   }),
   fault('another-webhook-uses-up-the-pages', 2, `${ON_CALL}/escalation.ts`, {
-    from: '!audience.isTrusted && sender !== undefined && !hasAllowance(state, sender.key,',
-    to: 'sender !== undefined && !hasAllowance(state, sender.inviter,',
+    from: '!audience.isTrusted && isAtHourlyLimit(state, first.author, monotonicTime)',
+    to: "!hasAllowance(state, state.personNumbered(first.author)?.inviter ?? '', monotonicTime, 1)",
   }),
   fault('a-guest-ends-the-page', 1, `${ON_CALL}/responses.ts`, {
     from: "if (person.role === 'guest') return refuse('guest-not-paged');",

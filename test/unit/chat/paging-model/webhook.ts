@@ -39,9 +39,8 @@ export class Webhook {
   readonly alerts = new Map<string, Alert>();
   /** The message index of the latest card with each key. */
   readonly indexes = new Map<string, number>();
-  /** Everybody whom it has ever paged or who has answered it, and those who may already know of its present escalation. */
+  /** Everybody whom it has ever paged or who has answered it. */
   readonly involved = new Set<string>();
-  private told = new Set<string>();
   /** Its latest page, and the recipients whose devices have not had it yet. */
   last = { at: Number.NEGATIVE_INFINITY, index: 0, called: [] as readonly string[], unpushed: new Set<string>() };
   private followUps = { count: 0, lastAt: 0 };
@@ -74,6 +73,7 @@ export class Webhook {
   }
 
   readonly isReachable = (person: Person) => this.roster.isReachable(person, this.room);
+  readonly mayKnow = (nick: string) => this.roster.mayKnow(this.roster.people.get(nick) as Person, this.room);
   readonly isSurelyReachable = (person: Person) => this.isReachable(person) && !person.isFailing;
 
   // ---- Requests ---------------------------------------------------------------------------------------------------
@@ -197,7 +197,6 @@ export class Webhook {
     const covered = mayPage.filter((one) => more > 0 || !isElsewhere(one));
     const followUp = covered.find((one) => one.mayFollowUp && one.wait?.pagedAt === undefined);
     if (followUp) this.followUps = { count: this.followUpsBefore(followUp.wait?.since ?? 0) + 1, lastAt: now };
-    this.told = new Set([...(mayPage.some((one) => one.mayAwaitRepetition) ? this.told : []), ...called]);
     const carried = new Map(this.carried.get(index));
     for (const cardKey of new Set(covered.map((one) => one.cardKey))) {
       const goesOn = covered.some((one) => one.cardKey === cardKey && one.mayAwaitRepetition);
@@ -264,7 +263,7 @@ export class Webhook {
     const { now } = this.clock;
     const { mustPage, last } = this;
     const overdue = [...this.alerts].filter(([, one]) => mustPage.includes(one) && this.deadlineOf(one) <= now);
-    const untold = this.isPaging ? this.owed().filter((nick) => !this.told.has(nick)) : [];
+    const untold = this.isPaging ? this.owed().filter((nick) => !last.called.includes(nick)) : [];
     const isCurrent = mustPage.some(({ index, wait }) => index === last.index && wait?.pagedAt !== undefined);
     const unpushed = isCurrent ? [...last.unpushed] : [];
     return [
