@@ -83,3 +83,18 @@ test('a maintenance window and a snooze that end in the same sweep cause one pag
   world.does(BOB, { type: 'snooze-webhook', nick: 'monitor', minutes: 30 });
   expect(urgencies(world.sweep(HOUR_MS)).filter((one) => one.endsWith('waiting'))).toEqual(['1 waiting']);
 });
+
+test('a quiet hour resets the wait of follow-ups, also if the next page is for a snooze that has ended', () => {
+  const world = withPhone();
+  const acknowledge = () =>
+    world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 1, revision: world.state.position });
+  fire(world, 'host 1', 'hosts');
+  world.does(BOB, { type: 'snooze', room: 'lobby', index: 1, minutes: 150 });
+  fire(world, 'host 2', 'hosts');
+  pass(world, 5 * MINUTE_MS);
+  acknowledge();
+  expect(urgencies(pass(world, 145 * MINUTE_MS))).toEqual(['1 waiting']);
+  acknowledge();
+  fire(world, 'host 3', 'hosts');
+  expect(urgencies(pass(world, 15 * MINUTE_MS))).toEqual(['1 waiting']);
+});

@@ -89,7 +89,9 @@ export function decide(situation: Situation, now: number): Page | undefined {
   const isAlone = due.length === 1 && !first.paged && first.waitingSince === now;
   const cards = isAlone ? due : allowed;
   const followUp = cards.find((card) => !card.paged && card.isFollowUp);
-  const followUps = followUp && { count: followUpsBefore(history, followUp.waitingSince) + 1, lastAt: now };
+  // An alert that has lost its owner counts as raised long ago. That must not hide a quiet hour since the last follow-up.
+  const since = Math.max(followUp?.waitingSince ?? 0, now - Math.max(...FOLLOW_UP_MS));
+  const followUps = followUp && { count: followUpsBefore(history, since) + 1, lastAt: now };
   return {
     carrier: cards.toSorted(byUrgency)[0] as PagingCard,
     cards,

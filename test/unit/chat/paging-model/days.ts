@@ -100,7 +100,7 @@ class Team {
     const beats = heartbeatMinutes > 0 && this.isWatchdogAlive;
     const sliceMinutes = beats ? heartbeatMinutes - 1 : repeatMinutes;
     // Long ticks make hours cheap, but a heartbeat would take them for outages.
-    const tickMs = heartbeatMinutes > 0 ? 40_000 : minutes > 120 ? 5 * MINUTE_MS : MINUTE_MS;
+    const tickMs = heartbeatMinutes > 0 ? 30_000 : minutes > 120 ? 5 * MINUTE_MS : MINUTE_MS;
     for (let left = minutes, quiet = 0; left > 0; left -= sliceMinutes) {
       if (beats) chat.send('watchdog', { type: 'heartbeat' });
       chat.wait(Math.min(left, sliceMinutes) * MINUTE_MS, tickMs);
