@@ -8,7 +8,7 @@
  */
 
 import type { Application } from '../../rules/application';
-import { UrgentMessages } from '../../rules/escalations';
+import { type UrgentMessage, UrgentMessages } from '../../rules/escalations';
 import type { Now } from '../../rules/feature';
 import { trustedGroupOf } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
@@ -214,15 +214,29 @@ function sendPage(application: Application, { carrier, cards, history }: Page, f
   work.chargeRecipients(sender?.key ?? '', people.length);
 }
 
-/** Makes a card an urgent message that pages these people. */
-function setPaging(application: Application, card: PagingCard, called: readonly number[]): AlertCard {
-  const { state, time, monotonicTime } = application;
-  const { author, room, index } = card;
-  const [message] = state.table(AlertCards).ofMessage(card) as [AlertCard];
+/** Returns the row that makes a card an urgent message which pages these people. */
+export function urgentRowOf(state: ChatState, card: AlertCard, called: readonly number[], now: Now): UrgentMessage {
+  const { author, room, index, position } = card;
   const payer = state.personNumbered(author)?.key ?? NOTICE_SENDER;
-  const where = { room, index, position: message.position, root: index };
-  const when = { postedAt: time, dueAt: time, keptUntil: monotonicTime + HOUR_MS };
-  saveUrgent(application, { ...where, author, payer, people: [], groups: [], called, state: 'waiting', ...when });
+  const when = { postedAt: now.time, dueAt: now.time, keptUntil: now.monotonicTime + HOUR_MS };
+  return {
+    room,
+    index,
+    position,
+    root: index,
+    author,
+    payer,
+    people: [],
+    groups: [],
+    called,
+    state: 'waiting',
+    ...when,
+  };
+}
+
+function setPaging(application: Application, card: PagingCard, called: readonly number[]): AlertCard {
+  const [message] = application.state.table(AlertCards).ofMessage(card) as [AlertCard];
+  saveUrgent(application, urgentRowOf(application.state, message, called, application));
   return message;
 }
 

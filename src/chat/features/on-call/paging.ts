@@ -43,7 +43,7 @@ import { type Refusal, refuse } from '../../values/refusals';
 import { isMailMethod } from '../notifications/push';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { gapOf, levelsOf, workingContactMethods } from './coverage';
-import { duePage, openEscalations, review } from './escalation';
+import { duePage, openEscalations, review, urgentRowOf } from './escalation';
 import {
   acknowledgeCard,
   dueAlerts,
@@ -252,9 +252,11 @@ export function forgetPages(state: ChatState): void {
   const messages = state.table(UrgentMessages);
   for (const card of cards.rows()) {
     const [row] = messages.ofMessage(card);
+    const mustPage = row?.state === 'waiting' || state.table(PagingCards).ofMessage(card)[0]?.unowned;
     if (card.held) cards.put({ ...card, held: undefined });
     // The first sweep gives up a message that is long overdue, and announces that, so that the card does not seem to page.
-    if (row?.state === 'waiting') messages.put({ ...row, groups: [], postedAt: 0, dueAt: 0 });
+    const longAgo = { time: 0, monotonicTime: state.monotonicTime };
+    if (mustPage) messages.put(urgentRowOf(state, card, row?.called ?? [], longAgo));
   }
   state.table(TrackedAlerts).deleteAll(state.table(TrackedAlerts).rows());
   state.table(PagingCards).deleteAll(state.table(PagingCards).rows());

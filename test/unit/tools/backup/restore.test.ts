@@ -270,8 +270,8 @@ test.each([VERSION_0_5, VERSION_0_6])(
     const { chat, round } = await restore(await backupOf(before));
     const world = Object.assign(new World(), { state: chat, round, timeMs: before.timeMs });
     world.apply({ type: 'log-id', id: id(0xeee), version }, { type: 'version', version: VERSION_0_6 });
-    // The last cards were held back. The others must no longer say that they are paging.
-    const paging = version === VERSION_0_5 ? [1, 2, 3] : [1, 2, 3, 4];
+    // No card may still say that it pages, or that it will. Those that 0.5.0 has held back say that they paged nobody.
+    const paging = version === VERSION_0_5 ? [1, 2, 3] : [1, 2, 3, 4, 5];
     expect(urgencies(pass(world, HOUR_MS))).toEqual(paging.map((index) => `${index} unanswered`));
     expect(openAlerts(world)).toHaveLength(5);
     expect(world.knock(HOOK, '', { code: code('monitor') })).toBe('in');
