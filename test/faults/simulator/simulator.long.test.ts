@@ -43,7 +43,7 @@ test.each([
   ['an-acknowledged-page-is-still-pushed', 1, ['urgent'], 'and still pushed'],
   ['missed-steps-are-made-up', 1, ['urgent'], 'before it is due'],
   ['the-last-acknowledgement-wins', 1, ['urgent'], 'as the message is acknowledged'],
-  ['paging-gives-up-after-an-hour', 1, ['urgent'], 'a page for'],
+  ['somebody-outside-the-room-is-not-paged', 1, ['urgent'], 'paging: '],
   ['an-outage-counts-against-a-heartbeat', 2, ['alerts'], 'false alarm'],
 ] as const)('the simulator finds the planted bug "%s"', async (mutant, from, kinds, message) => {
   const failed = await runSeeds({ from, count: 20, plan: { servers: 3, kinds }, mutant, threads: 1 });

@@ -83,7 +83,9 @@ export class PagingModel {
       for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
       for (const webhook of this.webhooks.values()) {
         if (webhook.window && isOver(webhook.window)) webhook.setWindow(undefined);
-        webhook.release(webhook.all, (owner) => isOver(owner) || !webhook.mayKnow(owner.nick));
+        const firing = webhook.all.filter(({ isFiring }) => isFiring);
+        webhook.release(firing, isOver);
+        webhook.release(webhook.all, ({ nick }) => !this.roster.people.has(nick) || !webhook.mayKnow(nick));
       }
     });
   }
@@ -288,7 +290,10 @@ export class PagingModel {
     const ofWebhooks = [...this.webhooks.values()].flatMap((webhook) => {
       const { intervalMs = Number.POSITIVE_INFINITY, since = 0 } = this.heartbeats.get(webhook) ?? {};
       const isSilent = since + intervalMs + MINUTE_MS <= now && !webhook.alerts.get(HEARTBEAT)?.isFiring;
-      const snoozes = [webhook.window ?? [], ...webhook.all.map(({ owners }) => owners)].flat();
+      const snoozes = [
+        webhook.window ?? [],
+        ...webhook.all.map(({ isFiring, owners }) => (isFiring ? owners : [])),
+      ].flat();
       return [
         ...webhook.missing(),
         ...(isSilent && webhook.group ? ['the alert of a heartbeat'] : []),

@@ -23,8 +23,9 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     to: 'const LATE_REPEAT_MS = 1000 * HOUR_MS;',
   }),
   fault('an-outage-skips-the-fallback', 18, `${ON_CALL}/escalation.ts`, {
-    from: 'now - escalationStart(cards, now));',
-    to: 'cards.some(({ paged }) => paged && now - paged.lastAt > HOUR_MS) ? 0 : now - escalationStart(cards, now));',
+    from: 'const cards = unowned.filter((card) => !isDelegated(state, card))',
+    to: `const isStale = ({ paged }: PagingCard) => paged && now - paged.lastAt > HOUR_MS;
+         const cards = unowned.map((card) => (isStale(card) ? { ...card, paged: undefined } : card))`,
   }),
   fault('a-warning-keeps-a-resolved-alert-paging', 15, `${ON_CALL}/ownership.ts`, {
     from: 'const severities = pagingSeverities(state, author, mentioned ?? earlier);',

@@ -91,15 +91,17 @@ export class Webhook {
     const present = { step: this.clock.step, carried: this.carried.get(index) ?? new Map<string, number>() };
     const view = revision === undefined ? present : this.views.get(`${index} ${revision}`);
     if (!view) this.fail(`card ${index} was never shown with the revision ${revision}`);
+    // An old client's acknowledgement of a card that somebody has answered may refer to a page that is over.
+    const mayBeLate = revision === undefined && this.answered.has(index);
     for (const alert of this.all) {
       const { cardKey, wait, isFiring } = alert;
       const carriedAt = by.snoozedUntil === undefined ? view.carried.get(cardKey) : undefined;
       const { lastStep: pagedStep = 0, carrier } = this.escalations.get(cardKey) ?? {};
       const wasCounted = isFiring && carrier === index && wait?.lastStep === pagedStep && pagedStep <= view.step;
       if (alert.index !== index && carriedAt === undefined) continue;
-      if (alert.index !== index) alert.take(by, carriedAt ?? 0, wasCounted);
+      if (alert.index !== index) alert.take(by, carriedAt ?? 0, wasCounted && !mayBeLate);
       else if (revision !== undefined) alert.take(by, view.step, true);
-      else alert.take(by, this.answered.has(index) ? pagedStep : view.step, wasCounted);
+      else alert.take(by, mayBeLate ? pagedStep : view.step, wasCounted);
       // An answer starts the wait of the card's other alerts anew.
       alert.wait = undefined;
       alert.isReleased = false;
