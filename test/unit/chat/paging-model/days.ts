@@ -207,6 +207,14 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       team.admin({ type: 'set-group', group: pick(['oncall', ...GROUPS]), nicks });
     },
   ],
+  'leave a private room without anybody to page': [
+    1,
+    (team, pick) => {
+      for (const group of GROUPS) team.admin({ type: 'set-group', group, nicks: [] });
+      team.admin({ type: 'leave', room: team.chat.nameOf('vault'), text: '' });
+      team.report('script', pick(ALERTS), 'critical');
+    },
+  ],
   'set a fallback': [
     2,
     (team, pick) => {
