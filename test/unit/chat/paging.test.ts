@@ -4,7 +4,7 @@ import { Pushes } from '../../../src/chat/features/notifications/push';
 import { HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { monitored, pass, report, urgencies } from './monitor';
-import { CAROL, GATEWAY, post } from './on-call';
+import { CAROL, GATEWAY, post, setGroup } from './on-call';
 import { subscribing, VAPID } from './subscribing';
 import { ALICE, BOB, verdicts, type World } from './world';
 
@@ -97,4 +97,15 @@ test('a quiet hour resets the wait of follow-ups, also if the next page is for a
   acknowledge();
   fire(world, 'host 3', 'hosts');
   expect(urgencies(pass(world, 15 * MINUTE_MS))).toEqual(['1 waiting']);
+});
+
+test('somebody who becomes an admin while the pages in a private room reach nobody is paged by Synod', () => {
+  const world = withPhone();
+  world.does(ALICE, setGroup('oncall'), { type: 'set-room-option', room: 'lobby', option: 'invite-only', on: true });
+  for (const session of [BOB, ALICE]) world.does(session, { type: 'leave', room: 'lobby', text: '' });
+  fire(world, 'db');
+  pass(world, MINUTE_MS);
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+  pass(world, 2 * MINUTE_MS);
+  expect(queued(world)).toHaveLength(1);
 });

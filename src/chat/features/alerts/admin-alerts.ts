@@ -67,10 +67,11 @@ export function unreachableChanges(state: ChatState, now: Now) {
     .find('author', 0)
     .filter(({ key }) => key.startsWith(`${UNREACHABLE} `));
   // An alert that an admin has resolved by hand counts as sent, or it would fire again in every sweep.
-  const sent = new Set(own.flatMap((one) => (one.state === 'resolved' ? [] : one.key)));
+  const sent = new Set(own.flatMap((one) => (one.state === 'resolved' ? [] : Alerts.key(one))));
+  const isSentToAll = (key: string) => adminConversations(state).every((room) => sent.has(alertKey(0, room, key)));
   const ended = new Set(own.flatMap((one) => (one.state === 'firing' && !needed.includes(one.key) ? one.key : [])));
   return [
-    ...needed.filter((key) => !sent.has(key)).map((key) => ({ key, state: 'firing' }) as const),
+    ...needed.filter((key) => !isSentToAll(key)).map((key) => ({ key, state: 'firing' }) as const),
     ...[...ended].sort().map((key) => ({ key, state: 'resolved' }) as const),
   ];
 }
