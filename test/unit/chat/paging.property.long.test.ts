@@ -7,11 +7,12 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import fc from 'fast-check';
+import { SEED } from '../../support/seeds';
 import { pagingProperty } from './paging-model/days';
 import { pagingMutants } from './paging-model/mutants';
 
 test('no page is missing for longer than its bound, and none comes for an alert that is owned, snoozed or resolved', () => {
-  fc.assert(pagingProperty, { numRuns: 30, unbiased: true });
+  fc.assert(pagingProperty, { seed: SEED, numRuns: 30, unbiased: true });
 });
 
 // The seeds after the known one are tried as well, so that the test still passes when a change to the generator alters what
