@@ -1,6 +1,7 @@
 /** The stages of `npm run search`. Each stops when its time is over, and reports its progress. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { randomInt, seededRandom } from '../../../src/lib/prng';
@@ -90,7 +91,13 @@ async function shrinks(signal: AbortSignal): Promise<readonly Finding[]> {
 
 /** Runs each test file that has random cases, and then all of them again with the next seeds. */
 async function tests({ seed, signal }: Turn): Promise<readonly Finding[]> {
-  const listed = await node([JEST, '--listTests', '--findRelatedTests', 'test/support/seeds.ts'], signal);
+  // Tests that use fast-check get their seed through a mock, which Jest does not count as an import.
+  const sources = readdirSync(path.join(ROOT, 'test'), { recursive: true }).map((one) =>
+    path.join('test', String(one)),
+  );
+  const usesFastCheck = (file: string) => readFileSync(path.join(ROOT, file), 'utf8').includes("from 'fast-check';");
+  const random = ['test/support/seeds.ts', ...sources.filter((file) => file.endsWith('.ts') && usesFastCheck(file))];
+  const listed = await node([JEST, '--listTests', '--findRelatedTests', ...random], signal);
   const paths = listed.output.split('\n').filter((line) => line.startsWith(ROOT));
   const files = shuffled(paths.map((file) => path.relative(ROOT, file)).sort(), seed);
   const findings = new Map<string, Finding>();
