@@ -49,6 +49,8 @@ export class Housekeeping {
    * period before they are marked offline starts from it.
    */
   private unavailableAtMs = Number.NEGATIVE_INFINITY;
+  /** When this server started, or last had been without a majority for longer than `touchMs`. */
+  private outageAtMs: number;
 
   /**
    * When to propose the next `sweep` entry, which removes expired data. Finite only if the last sweep found more to
@@ -60,6 +62,7 @@ export class Housekeeping {
 
   constructor(private readonly context: ServerContext) {
     this.preload = new Preload(context);
+    this.outageAtMs = context.nowMs();
     this.touchDueMs = this.context.nowMs() + context.options.limits.server.touchMs;
   }
 
@@ -166,7 +169,10 @@ export class Housekeeping {
     const leads = this.context.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
     this.unassignMissed(now, leads);
     if (leads) this.proposeConfigured();
-    if (leads && isSweepDue(chat, logClock.now)) propose([encodeEntry({ type: 'sweep' })]);
+    // A sweep also sends pages, so it must not wait after a quick change of leader, or frequent changes would stop them all.
+    const steadyMs = now - Math.max(this.outageAtMs, logClock.downtimeAddedAtMs);
+    const maySweep = this.context.view().role === 'leader' && steadyMs >= 2 * options.limits.server.touchMs;
+    if (maySweep && isSweepDue(chat, logClock.now)) propose([encodeEntry({ type: 'sweep' })]);
     if (leads) expireOverdueMessages(this.context);
   }
 
@@ -225,6 +231,7 @@ export class Housekeeping {
     }
     this.unavailableAtMs = now;
     this.lostMajorityAtMs ??= now;
+    if (now - this.lostMajorityAtMs > options.limits.server.touchMs) this.outageAtMs = now;
     if (this.outage !== '' || now - this.lostMajorityAtMs < options.limits.server.noMajorityAfterMs) return;
     this.outage = leader === 0 ? NO_MAJORITY : NO_LEADER;
     announce(this.outage);
