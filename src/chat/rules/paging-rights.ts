@@ -165,11 +165,15 @@ export function refuseWhileOnCall(state: ChatState, { number }: Person, routes =
   return group && refuse('you-are-on-call', group.name);
 }
 
+/** The members of a trusted webhook's group who have an active account. */
+export function onCallFor(state: ChatState, author: number): readonly Person[] {
+  const members = trustedGroupOf(state, author)?.members.flatMap((one) => state.personNumbered(one) ?? []) ?? [];
+  return members.filter((person) => person.state === 'active');
+}
+
 /** Tells the members of a trusted webhook's group of a change that somebody else has made to its pages. */
 export function tellOnCall(application: Application, author: number, by: Person, text: string): void {
-  const { state } = application;
-  for (const person of trustedGroupOf(state, author)?.members.flatMap((one) => state.personNumbered(one) ?? []) ?? [])
-    if (person.key !== by.key && person.state === 'active') tell(application, person.key, text);
+  for (const { key } of onCallFor(application.state, author)) if (key !== by.key) tell(application, key, text);
 }
 
 /**

@@ -326,6 +326,7 @@ export const REFUSAL_TEXTS = {
   'no-such-message': {
     'not-an-alert': (index: number) => `message ${index} is not an open alert`,
     'alert-pages-nobody': (index: number) => `message ${index} has no open alert that pages anybody`,
+    'card-has-changed': (index: number) => `message ${index} has changed; look at it again, and then snooze it`,
     'not-urgent': (index: number) => `message ${index} is not an urgent message that can be acknowledged`,
     'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
     'not-kept-for-later': () => 'you have not saved that message for later',
@@ -388,7 +389,7 @@ export const REFUSAL_TEXTS = {
     'webhook-pages-nobody': (nick: string) =>
       hinted(`the alerts of ${nick} page nobody`, `/webhook alerts ${nick} GROUP changes that`),
     'webhook-is-snoozed': (nick: string) =>
-      hinted(`all alerts of ${nick} are snoozed, not only this one`, `/snooze ${nick} off ends that`),
+      hinted(`all alerts of ${nick} are snoozed`, `/snooze ${nick} off ends that`),
     'webhook-cannot-report': (nick: string) =>
       hinted(`${nick} cannot report alerts now`, `/webhook alerts ${nick} says why`),
     'you-are-on-call': (name: string) =>

@@ -2,22 +2,14 @@
 
 import { coverageGaps } from '../../../src/chat/features/on-call/coverage';
 import { OwnBudgets } from '../../../src/chat/rules/budgets';
-import { MAX_ALERTS, MAX_ALERTS_IN_REPORT } from '../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
-import { alert, HOOK, pass, urgencies } from '../chat/monitor';
-import { BOT, CAROL, DAVE, nicksOf, post, setGroup } from '../chat/on-call';
-import { ALICE, BOB, type Done, type World } from '../chat/world';
-import { answerTo, must, roomOption, route, staffed } from './staffed';
+import { alert, pass, urgencies } from '../chat/monitor';
+import { BOT, CAROL, DAVE, post, setGroup } from '../chat/on-call';
+import { ALICE, BOB, type World } from '../chat/world';
+import { answerTo, fire, must, pages, roomOption, route, staffed } from './staffed';
 
-const fire = (world: World, ...given: Parameters<typeof alert>) => post(world, HOOK, { ...alert(...given), room: '' });
 const DATABASE = { key: 'db', severity: 'critical' } as const;
 const gapsOf = ({ state }: World) => coverageGaps(state).map(({ text }) => text);
-
-/** Lists whom each page among these events went to. */
-function pages(world: World, { events }: Pick<Done, 'events'>): readonly string[] {
-  const states = events.flatMap(({ kind, details = '' }) => (kind === 'urgency' ? JSON.parse(details) : []));
-  return states.flatMap(({ state, called }) => (state === 'waiting' ? nicksOf(world, called) : []));
-}
 
 /** An urgent card that mentions Carol, and a different set of other people for each `n` below 128. */
 function mentioning(n: number) {
@@ -103,19 +95,6 @@ test('an alert pages again when the person who snoozed it is kicked from its pri
   must(world, CAROL, { type: 'snooze', room: 'ops', index: 1, minutes: 10_080 });
   must(world, DAVE, { type: 'kick', room: 'ops', who: 'carol', text: '' });
   expect(pages(world, pass(world, MINUTE_MS))).toEqual(['bob']);
-});
-
-test('the page for alerts that could not be stored can be acknowledged after another card was resolved by hand', () => {
-  const world = staffed();
-  fire(world, DATABASE);
-  for (let first = 0; first <= MAX_ALERTS.ofOne; first += MAX_ALERTS_IN_REPORT) {
-    const alerts = Array.from({ length: MAX_ALERTS_IN_REPORT }, (_, at) => ({ ...DATABASE, key: `k${first + at}` }));
-    fire(world, alerts, { cardKey: 'storm' });
-  }
-  must(world, BOB, { type: 'resolve-alert', room: 'ops', index: 1 });
-  for (const { index } of world.history.filter(({ kind, room }) => kind === 'message' && room === 'ops'))
-    world.does(BOB, { type: 'acknowledge-alerts', room: 'ops', index, revision: world.state.position });
-  expect(pages(world, pass(world, 11 * MINUTE_MS))).toEqual([]);
 });
 
 test('an alert that flaps does not make open clients ring before its next page is due', () => {

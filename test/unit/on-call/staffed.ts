@@ -3,8 +3,8 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { keyFor } from '../../support/people';
-import { HOOK, START_MS } from '../chat/monitor';
-import { CAROL, DAVE, GATEWAY, OUTSIDER, setGroup, team } from '../chat/on-call';
+import { alert, HOOK, START_MS } from '../chat/monitor';
+import { CAROL, DAVE, GATEWAY, nicksOf, OUTSIDER, post, setGroup, team } from '../chat/on-call';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { ALICE, BOB, code, type Done, type World } from '../chat/world';
 
@@ -49,4 +49,14 @@ export function staffed(version?: number): World {
 export function noticesTo(session: string, { events }: Pick<Done, 'events'>): readonly string[] {
   const own = conversationKey(keyFor(session), keyFor(session));
   return events.filter(({ room }) => room === own).map(({ text }) => text);
+}
+
+/** Lets the webhook report alerts in its room. */
+export const fire = (world: World, ...given: Parameters<typeof alert>) =>
+  post(world, HOOK, { ...alert(...given), room: '' });
+
+/** Lists whom each page among these events went to. */
+export function pages(world: World, { events }: Pick<Done, 'events'>): readonly string[] {
+  const states = events.flatMap(({ kind, details = '' }) => (kind === 'urgency' ? JSON.parse(details) : []));
+  return states.flatMap(({ state, called }) => (state === 'waiting' ? nicksOf(world, called) : []));
 }

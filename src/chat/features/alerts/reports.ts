@@ -62,11 +62,17 @@ type Change = 'ignore' | 'repeat' | 'begin' | 'worsen' | 'end' | 'confirm-end' |
  * Decides how a reported event changes the stored alert with its key. Events are ordered by `startsAt` if both have
  * one, and otherwise by arrival.
  */
-function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: number): Change {
+function changeBy(event: AlertEvent, known: Alert | undefined, application: Application): Change {
+  const { monotonicTime } = application;
   const { state, startsAt, severity } = event;
   const newer = startsAt === undefined || known?.startsAt === undefined ? undefined : startsAt - known.startsAt;
-  if (newer !== undefined && newer < 0) return 'ignore';
   const wasFiring = known?.state === 'firing';
+  const hasJustEnded = monotonicTime < (known?.endedAt ?? 0) + LATE_MS;
+  if (newer !== undefined && newer < 0) {
+    // An earlier start may also come from a second monitor or a corrected clock. Ignoring it for good would lose the page.
+    if (state !== 'firing' || !application.state.isEnabled(VERSION_0_6)) return 'ignore';
+    return wasFiring ? 'repeat' : hasJustEnded ? 'ignore' : 'begin';
+  }
   if (state === 'acknowledged') return wasFiring ? 'acknowledge' : 'ignore';
   if (state === 'resolved') {
     // Show an outage even if only its "resolved" event arrives. Without `startsAt`, though, such an event comes from a
@@ -74,7 +80,7 @@ function changeBy(event: AlertEvent, known: Alert | undefined, monotonicTime: nu
     if (wasFiring || newer || (!known && startsAt !== undefined)) return 'end';
     return known?.state === 'closed' ? 'confirm-end' : 'ignore';
   }
-  const isJustResolved = known?.state === 'resolved' && monotonicTime < (known.endedAt ?? 0) + LATE_MS;
+  const isJustResolved = known?.state === 'resolved' && hasJustEnded;
   if (!wasFiring) return isJustResolved && newer === 0 ? 'ignore' : 'begin';
   if (newer) return 'begin';
   return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
@@ -169,7 +175,7 @@ class ReportReader {
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const alerts = state.table(Alerts);
     const known = this.known(event);
-    const change = changeBy(event, known, monotonicTime);
+    const change = changeBy(event, known, this.application);
     // Renew the record of a resolved alert whenever its end is repeated, as Alertmanager does while one of its webhook
     // addresses is down. If the record expired, the next repetition would look like a new outage.
     if (
@@ -385,11 +391,15 @@ function publishAndPage(
     trustedGroupOf(state, author.number) &&
     report.alerts.some((one) => groupToPage(state, author.number, one.severity));
   const isGroupOnly = isTrustedPage && isAtHourlyLimit(state, author.number, application.monotonicTime);
+  const before = cards.map((card) => state.table(PagingCards).ofMessage(card)[0]);
   const paging = cards.map((card) => refreshCard(application, card, isGroupOnly ? {} : { mentioned }));
   for (const [at, touched] of changed.entries()) {
     const { card, isNew, raised } = touched;
     const row = paging[at];
     const pagesAtOnce = isNew && row && duePage(state, escalationKey(row), application)?.carrier === row;
+    // A summary card normally collects its changes, but it must show the alert for which it is about to page.
+    const isNews = row?.unowned && (!before[at]?.unowned || row.severity !== before[at].severity);
+    if (isNews && !isNew && card.cardKey === SUMMARY) touched.card = { ...card, shownAt: 0 };
     const firstRun = runs.length;
     publish(touched, pagesAtOnce ? (groupToPage(state, author.number, row.severity)?.number ?? 0) : undefined);
     if (pagesAtOnce) markUrgent(application, firstRun);

@@ -5,7 +5,7 @@ import type { Application } from '../../rules/application';
 import { command, type Result } from '../../rules/feature';
 import { pagingRoomsOf, senderName } from '../../rules/paging-rights';
 import { AlertGroups } from '../../state/alerts';
-import { type TrackedAlert, TrackedAlerts } from '../../state/paging';
+import { PagingSettings, type TrackedAlert, TrackedAlerts } from '../../state/paging';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { alertKey, TEST_KEY } from '../../values/alerts';
@@ -25,6 +25,7 @@ const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request
   const refusal = refuseOperator(request, webhook);
   if (refusal) return refusal;
   if (whyUnableToReport(state, number)) return refuse('webhook-cannot-report', webhook.nick);
+  if (state.table(PagingSettings).of(String(number)).snooze) return refuse('webhook-is-snoozed', webhook.nick);
   const { key: room } = pagingRoomsOf(state, number)[0] as Room;
   const full = refuseOneMoreRoom(state, webhook, room);
   if (full) return full;

@@ -7,7 +7,14 @@
 import type { Request } from '../../rules/application';
 import { allowsUrgent } from '../../rules/escalations';
 import { tell } from '../../rules/notices';
-import { isOutsider, pagingRoomsOf, senderName, trustedGroupOf, withFallbacks } from '../../rules/paging-rights';
+import {
+  isOutsider,
+  pagingRoomsOf,
+  senderName,
+  tellOnCall,
+  trustedGroupOf,
+  withFallbacks,
+} from '../../rules/paging-rights';
 import { refuseInRoom } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
@@ -88,14 +95,25 @@ export function levelsOf(state: ChatState, first: UserGroup | undefined, room: R
 
 export const reachesSomebody = ({ recipients }: Level) => recipients.some(isReached);
 
-/** Why a webhook could not report an alert now, as the end of a sentence; undefined if it could. */
-export function whyUnableToReport(state: ChatState, author: number): string | undefined {
+/** Why a webhook could not report an alert now, as the end of a sentence, and what to do; undefined if it could. */
+export function whyUnableToReport(state: ChatState, author: number): { reason: string; advice: string } | undefined {
   const sender = state.personNumbered(author);
   const rooms = pagingRoomsOf(state, author);
-  if (sender && isLockedOut(state, author)) return `it has no valid ${sender.role === 'bot' ? 'token' : 'URL'}`;
-  if (rooms.length === 0) return 'it is in no room';
+  if (sender && isLockedOut(state, author))
+    return { reason: `it has no valid ${secretOf(sender)}`, advice: `enter /${sender.role} renew ${sender.nick}` };
+  if (rooms.length === 0) return { reason: 'it is in no room', advice: 'add it to one' };
   if (sender && rooms.some((room) => refuseInRoom(state, room, asPerson(sender.key))))
-    return 'it may not post in its room';
+    return {
+      reason: 'it may not post in its room',
+      advice: 'unsilence it and its owner, and check that the room is open',
+    };
+}
+
+const secretOf = ({ role }: Person) => (role === 'bot' ? 'token' : 'URL');
+
+/** Whether a webhook has got a new secret that no request has used yet, so that its monitor may still have the old one. */
+function hasUnusedRenewal(state: ChatState, { key }: Person): boolean {
+  return state.revokedOf(key).length > 0 && state.credentialsOf(key).every((one) => one.key === '');
 }
 
 /** Returns the worst gap of a webhook that has a group. It names no room, because the room may be private. */
@@ -110,7 +128,11 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   };
   const why = whyUnableToReport(state, author);
   if (why)
-    return gap(`${sender} cannot page @${group.name}, because ${why}`, 'repair it, or turn its paging off', true);
+    return gap(
+      `${sender} cannot page @${group.name}, because ${why.reason}`,
+      `${why.advice}, or turn its paging off`,
+      true,
+    );
   const { room: lost } = state.table(PagingSettings).of(String(author));
   const confirm = `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`;
   if (lost && !pagingRoomsOf(state, author).some(({ key }) => key === lost)) {
@@ -127,6 +149,11 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
     const whom = `nobody in @${level.group.name}${unreachable && level.group.fallback ? ' or its fallbacks' : ''}`;
     const text = `the pages of ${sender} reach ${whom}: ${reasons.join(', ') || 'the group is empty'}`;
     return gap(text, 'put somebody on call who has push notifications or e-mail', unreachable !== undefined);
+  }
+  const account = state.personNumbered(author);
+  if (account && hasUnusedRenewal(state, account)) {
+    const text = `the ${secretOf(account)} of ${sender} was renewed, and no request has used the new one`;
+    return gap(text, 'give it to the monitor, and let that send an alert');
   }
   if (isTrusted) return undefined;
   return gap(
@@ -152,6 +179,9 @@ export function watchCoverage({ application, state, person }: Request): () => vo
   return () => {
     const opened = coverageGaps(state).filter(({ text }) => !known.has(text));
     const sentences = opened.slice(0, MAX_NAMED).map(({ text, advice }) => `Now ${text}. What to do: ${advice}.`);
+    // The people on call would not notice that their webhook's alerts are refused.
+    for (const { author, text } of opened.slice(0, MAX_NAMED))
+      if (whyUnableToReport(state, author)) tellOnCall(application, author, person, `Now ${text}.`);
     // A guest is not told, because a gap names people whom the guest may not see.
     const mayKnow = !isBot(person) && state.people.get(person.key)?.state === 'active' && !state.isGuest(person.key);
     if (mayKnow && sentences.length > 0) tell(application, person.key, sentences.join('\n'));

@@ -26,7 +26,7 @@ import type { PageRecipients } from '../../values/urgency';
 const RETURN_MS = 30 * MINUTE_MS;
 /** The owner of an alert that still fires is reminded of it at this interval. */
 export const REMINDER_MS = DAY_MS;
-/** An acknowledgement of alerts that could not be stored lasts only this long, because any report of them may be news. */
+/** Any report of the alerts that could not be stored may be news. So it pages this long after their acknowledgement. */
 const OVERFLOW_EXPIRY_MS = 30 * MINUTE_MS;
 /** A new card is a follow-up if this many owned cards have the same title apart from its numbers. */
 const SIMILAR_CARDS = 3;
@@ -66,6 +66,8 @@ export function onFiring({ state, time }: Application, alert: Reported): boolean
     : known?.index === index && isAtLeast(known.severity, severity);
   if (!known) tracked.put({ ...row, ...ownershipOfCopy(state, alert, now) });
   else if (!isSame) tracked.put(row);
+  else if (key === OVERFLOW_KEY && known.owner && !known.owner.snoozedUntil)
+    takeOwnership(state, [known], { ...known.owner, snoozedUntil: known.owner.at + OVERFLOW_EXPIRY_MS });
   else if (known.isFiring && known.severity === severity) return false;
   else tracked.put({ ...row, raised: known.raised, owner: known.owner, dueAt: ownerDueAt(known.owner, now) });
   return true;

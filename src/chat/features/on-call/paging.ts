@@ -8,6 +8,7 @@ import { UrgentMessages } from '../../rules/escalations';
 import { command, feature, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import {
+  isOutsider,
   mayManageGroup,
   pagingRoomsOf,
   refuseChange,
@@ -36,7 +37,7 @@ import { groupNamed, groupNumbered, type UserGroup } from '../../state/user-grou
 import { Severity } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
 import { CoverageLevel, formatLevel } from '../../values/coverage';
-import { Name, type PersonRef } from '../../values/ids';
+import { Name, type PersonRef, withoutCommand } from '../../values/ids';
 import { MAX_SNOOZE_MINUTES, MIN_EXPIRY_MINUTES, MINUTE_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
@@ -97,7 +98,7 @@ const snooze = roomCommand(
     if ('code' in card) return card;
     const sender = senderName(state, card.author);
     if (!snoozeCard(application, person, card, revision ?? state.position, snoozeEnd(application, minutes))) {
-      if (minutes > 0) return refuse('alert-pages-nobody', index);
+      if (minutes > 0) return refuse(card.unowned > 0 ? 'card-has-changed' : 'alert-pages-nobody', index);
       return state.table(PagingSettings).of(String(card.author)).snooze && refuse('webhook-is-snoozed', sender);
     }
     const what = `an alert of ${sender} (message ${index} in its room)`;
@@ -162,7 +163,10 @@ const snoozeWebhook = command(
     const length = formatDuration(minutes * MINUTE_MS);
     application.audit(author, until ? `snoozed ${sender} for ${length}` : `ended the snooze of ${sender}`);
     setWindow(application, number, until ? { person: person.number, until } : undefined);
-    tellOnCall(application, number, person, snoozeNotice(person, `all alerts of ${sender}`, minutes));
+    const text = snoozeNotice(person, `all alerts of ${sender}`, minutes);
+    tellOnCall(application, number, person, text);
+    for (const room of pagingRoomsOf(state, number))
+      application.addEvent(room, withoutCommand(author.nick, author.number), { kind: 'notice', text });
   },
 ).publish('open a maintenance window: the alerts of a bot or webhook page nobody for some minutes; 0 ends it');
 
@@ -326,7 +330,14 @@ function rowOf(state: ChatState, { author, group, severity }: { author: number; 
 function endedWindows(state: ChatState, { time }: Now): readonly number[] {
   const snoozed = state.table(PagingSettings).find('snoozed', 1);
   const now = toPagingTime(state, time);
-  const ended = snoozed.filter(({ snooze }) => snooze && (snooze.until <= now || hasLeft(state, snooze.person)));
+  const hasLostAccess = (number: number, author: number) => {
+    const person = state.personNumbered(number) as Person;
+    const isOutside = (room: Room) => !state.isAdmin(person.key) && isOutsider(person, room);
+    return hasLeft(state, number) || pagingRoomsOf(state, author).some(isOutside);
+  };
+  const ended = snoozed.filter(
+    ({ author, snooze }) => snooze && (snooze.until <= now || hasLostAccess(snooze.person, author)),
+  );
   return ended.map(({ author }) => author).sort((a, b) => a - b);
 }
 

@@ -8,7 +8,7 @@ import { pushTo } from '../../../lib/multimap';
 import type { Application, Request } from '../../rules/application';
 import type { Now, Result } from '../../rules/feature';
 import { tell } from '../../rules/notices';
-import { isOutsider, senderName } from '../../rules/paging-rights';
+import { isOutsider, onCallFor, senderName } from '../../rules/paging-rights';
 import { refuseResponse } from '../../rules/preconditions';
 import { isLockedOut, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
@@ -180,10 +180,13 @@ export function handleDueAlerts(application: Application): void {
 function remind(application: Application, alerts: readonly TrackedAlert[]): void {
   const { state } = application;
   const { author, room, owner } = alerts[0] as TrackedAlert;
-  const person = state.personNumbered(owner?.person ?? 0) as Person;
-  if (isBot(person) || !mayRead(state, asPerson(person.key), room)) return;
+  const found = state.personNumbered(owner?.person ?? 0) as Person;
   const cards = [...new Set(alerts.map(({ index }) => index))].sort((a, b) => a - b).slice(0, MAX_LISTED_CARDS);
-  const where = `${roomLabel(state.nameFor(person.key, room))}, message ${cards.join(', ')}`;
-  const text = `You still own ${counted(alerts.length, 'firing alert')} of ${senderName(state, author)} (${where}). Resolve what is over.`;
-  tell(application, person.key, text);
+  const owns = `${isBot(found) ? `${found.nick} still owns` : 'You still own'} ${counted(alerts.length, 'firing alert')}`;
+  // A monitor can acknowledge its own alerts, but reads no reminder.
+  for (const { key } of isBot(found) ? onCallFor(state, author) : [found]) {
+    if (!mayRead(state, asPerson(key), room)) continue;
+    const where = `${roomLabel(state.nameFor(key, room))}, message ${cards.join(', ')}`;
+    tell(application, key, `${owns} of ${senderName(state, author)} (${where}). Resolve what is over.`);
+  }
 }

@@ -82,7 +82,9 @@ export class PagingModel {
       for (const webhook of this.blocked) this.restartHeartbeat(webhook);
       for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
       for (const webhook of this.webhooks.values()) {
-        if (webhook.window && isOver(webhook.window)) webhook.setWindow(undefined);
+        const isOutside = ({ nick }: Answer) =>
+          !webhook.mayKnow(nick) && this.roster.people.get(nick)?.role !== 'admin';
+        if (webhook.window && (isOver(webhook.window) || isOutside(webhook.window))) webhook.setWindow(undefined);
         const firing = webhook.all.filter(({ isFiring }) => isFiring);
         webhook.release(firing, isOver);
         webhook.release(webhook.all, ({ nick }) => !this.roster.people.has(nick) || !webhook.mayKnow(nick));
