@@ -6,8 +6,8 @@ route:
   group_by: [alertname]
   group_wait: 30s
   group_interval: 1m
-  # Synod notifies nobody when an alert is repeated. Repeating it soon reopens an alert that Alertmanager has resolved
-  # only because it had lost its connection to Prometheus.
+  # A repetition pages nobody, unless the alert's acknowledgement has expired. Repeating it soon reopens an alert that
+  # Alertmanager has resolved only because it had lost its connection to Prometheus.
   repeat_interval: 5m
   routes:
     # The Watchdog alert of watchdog.rules.yml is the heartbeat. Alertmanager sends only at multiples of group_interval,

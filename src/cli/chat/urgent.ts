@@ -3,6 +3,7 @@
  */
 
 import type { RowsOf } from '../../chat/api/queries';
+import { HOUR_MS } from '../../chat/values/limits';
 import { mentionedName } from '../../chat/values/mentions';
 import type { WhichRoom } from '../../chat/values/room-address';
 import { formatUrgency, isOpen, type Urgency } from '../../chat/values/urgency';
@@ -10,7 +11,7 @@ import { answerLines } from '../../client/text/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
-import { settledWithin } from '../../lib/machine';
+import { settledWithin, systemClock } from '../../lib/machine';
 import { tell } from '../common/context';
 import type { UserSession } from './user-session';
 
@@ -56,7 +57,11 @@ export async function followUrgent(
   let told = '';
   // Do not wait if the message has paged nobody so far, so that the calling script can try another way at once.
   const hasPaged = isPaging(message?.urgency);
+  const giveUpAtMs = systemClock.monotonicMs() + HOUR_MS;
   while (waits && hasPaged && message?.urgency && isOpen(message.urgency) && message.urgency.state !== 'unanswered') {
+    // An alert goes on paging after an hour, but the calling script must get its chance to try another way.
+    if (systemClock.monotonicMs() >= giveUpAtMs)
+      return { index, urgency: { ...message.urgency, state: 'unanswered', called: [] }, unreachable: unreachable.rows };
     const state = formatUrgency(message.urgency);
     if (state !== told) tell(state);
     told = state;

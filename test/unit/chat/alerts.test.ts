@@ -308,13 +308,13 @@ describe('an alert that is severe enough to page a group', () => {
     expect(urgencies(done)).toEqual(['1 waiting']);
   });
 
-  test('pages at once although three cards of its sender are paging in another room', () => {
+  test('pages at once although four cards of its sender are paging in another room', () => {
     const world = monitored();
     world.does(CAROL, { type: 'join', room: 'ops', create: true });
     world.join(BOB, 'ops');
     const pageIn = (room: string, event: { key: string }) =>
       urgencies(post(world, CAROL, { ...alert(event, { card: { title: '@bob' }, urgent: true }), room }));
-    for (const one of numbered(3)) pageIn('lobby', one);
+    for (const one of numbered(4)) pageIn('lobby', one);
     expect(pageIn('ops', { key: 'elsewhere' })).toEqual(['1 waiting']);
   });
 });

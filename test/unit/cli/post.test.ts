@@ -1,9 +1,11 @@
 import { Readable } from 'node:stream';
 import { refuseCards } from '../../../src/chat/values/cards';
+import { MINUTE_MS } from '../../../src/chat/values/limits';
 import { keyAndWords, reportOf } from '../../../src/cli/chat/alert';
 import { type PostFlags, post, readInput, urgentMessageOf } from '../../../src/cli/chat/post';
 import { followUrgent, verdictOf } from '../../../src/cli/chat/urgent';
 import type { UserSession } from '../../../src/cli/chat/user-session';
+import { systemClock } from '../../../src/lib/machine';
 
 const inputOf = (...chunks: string[]) => Readable.from(chunks.map((hex) => Buffer.from(hex, 'hex')));
 
@@ -65,12 +67,14 @@ test.each([
   ['a later repetition of the page reaches nobody: keeps waiting', [paging(2), paging()], 'acknowledged'],
   ['nobody is paged from the start: returns at once', [paging()], 'waiting'],
   ["an alert's page is held: keeps waiting", [HELD, paging(2)], 'acknowledged'],
+  ['an alert has paged for an hour: gives up', Array(6).fill(paging(2)), 'unanswered'],
   ['an alert was held under the rules of 0.5.0: returns at once', [{ state: 'held' }], 'held'],
 ])(
   'synod post --wait waits for the acknowledgement of an urgent message only if somebody is or will be paged (%s)',
   async (_, steps, outcome) => {
     const states = [...steps, { state: 'acknowledged' }];
     let onEvent = (_event: object) => {};
+    jest.spyOn(systemClock, 'monotonicMs').mockImplementation(() => -states.length * 20 * MINUTE_MS);
     const messageAt = async () => {
       setImmediate(() => onEvent({ type: 'room-event', event: 'urgency' }));
       return { type: 'message', position: 7, urgency: states.shift() };
@@ -83,5 +87,6 @@ test.each([
       query: async () => ({ type: 'answer', what: 'unreachable', args: {}, rows: [] }),
     };
     expect((await followUrgent(user as unknown as UserSession, 'ops', 7, true)).urgency?.state).toBe(outcome);
+    jest.restoreAllMocks();
   },
 );

@@ -29,6 +29,12 @@ describe("an alert whose start is earlier than in its monitor's last report", ()
     expect(pages(world, fire(world, EARLIER))).toEqual(['bob']);
   });
 
+  test('pages if it has become critical', () => {
+    const world = staffed();
+    fire(world, { ...LATER, severity: 'warning' });
+    expect(pages(world, fire(world, EARLIER))).toEqual(['bob']);
+  });
+
   test('lets an acknowledgement expire', () => {
     const world = staffed();
     fire(world, LATER);

@@ -44,6 +44,13 @@ describe('an acknowledgement', () => {
     expect(markDone(client.chat, item).effects).toMatchObject([{ command: sent }]);
   });
 
+  test('of a page in the current room covers the alerts that have joined its card on the screen', () => {
+    const message = card(2, 10, { ...WAITING, revision: 11 });
+    const client = paged(message, TestClient.online().hear(message));
+    client.hear(roomEvent({ event: 'edit', target: 2, index: 2, position: 20, alert: { ...FIRING, revision: 20 } }));
+    expect(commands(client.enter('/ack #2'))).toMatchObject([{ revision: 20 }]);
+  });
+
   test.each(['/ack', '/ack #2'])('by %s of a held card names the revision of the last edit', (typed) => {
     const client = TestClient.online().hear(card(2, 10, { state: 'held', dueAt: TIME + MINUTE, revision: 11 }));
     client.hear(roomEvent({ event: 'edit', target: 2, index: 2, position: 20, alert: { ...FIRING, revision: 20 } }));

@@ -71,7 +71,8 @@ function changeBy(event: AlertEvent, known: Alert | undefined, application: Appl
   if (newer !== undefined && newer < 0) {
     // An earlier start may also come from a second monitor or a corrected clock. Ignoring it for good would lose the page.
     if (state !== 'firing' || !application.state.isEnabled(VERSION_0_6)) return 'ignore';
-    return wasFiring ? 'repeat' : hasJustEnded ? 'ignore' : 'begin';
+    if (wasFiring) return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
+    return hasJustEnded ? 'ignore' : 'begin';
   }
   if (state === 'acknowledged') return wasFiring ? 'acknowledge' : 'ignore';
   if (state === 'resolved') {

@@ -101,7 +101,8 @@ export function whyUnableToReport(state: ChatState, author: number): { reason: s
   const rooms = pagingRoomsOf(state, author);
   if (sender && isLockedOut(state, author))
     return { reason: `it has no valid ${secretOf(sender)}`, advice: `enter /${sender.role} renew ${sender.nick}` };
-  if (rooms.length === 0) return { reason: 'it is in no room', advice: 'add it to one' };
+  if (rooms.length === 0)
+    return { reason: 'it is in no room', advice: sender ? 'add it to one' : 'enter /health-pages in another room' };
   if (sender && rooms.some((room) => refuseInRoom(state, room, asPerson(sender.key))))
     return {
       reason: 'it may not post in its room',

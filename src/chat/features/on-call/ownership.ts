@@ -26,7 +26,7 @@ import type { PageRecipients } from '../../values/urgency';
 const RETURN_MS = 30 * MINUTE_MS;
 /** The owner of an alert that still fires is reminded of it at this interval. */
 export const REMINDER_MS = DAY_MS;
-/** Any report of the alerts that could not be stored may be news. So it pages this long after their acknowledgement. */
+/** Any report of alerts that cannot be stored may be news. If one comes, their acknowledgement ends after this time. */
 const OVERFLOW_EXPIRY_MS = 30 * MINUTE_MS;
 /** A new card is a follow-up if this many owned cards have the same title apart from its numbers. */
 const SIMILAR_CARDS = 3;

@@ -98,7 +98,9 @@ async function acknowledge(connection: Connection, { params: [target = '', ...nu
     return connection.notice(`that message was already ${formatUrgency(before)}`);
   // Without a revision only the alerts that have paged are covered, and those of a card that is still held have not.
   if (!revision && before?.state !== 'waiting' && before?.revision)
-    return connection.notice(`that card has not paged yet; ${acknowledgementAdvice(target, index, before.revision)}`);
+    return connection.notice(
+      `that card is not paging by itself; ${acknowledgementAdvice(target, index, before.revision)}`,
+    );
   const outcome = await connection.session.post(acknowledgementOf({ room, index }, revision));
   if (outcome.type === 'error') connection.notice(outcome.message);
 }

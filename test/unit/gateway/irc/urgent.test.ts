@@ -120,7 +120,7 @@ test('the command in the notice of a page covers no alert that joins the card la
     await bob.gets('not acknowledged; pages within');
     const ofHeld = lastCommand();
     expect((await bob.does(`ACKNOWLEDGE ${room} 1`)).join()).toContain(
-      `has not paged yet; answer with /quote ${ofHeld}`,
+      `is not paging by itself; answer with /quote ${ofHeld}`,
     );
     await bob.does(ofHeld);
     await bob.gets(`acknowledged by bob${runs}`);
