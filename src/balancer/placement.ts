@@ -22,9 +22,11 @@ export class Placement {
   ) {}
 
   /** Assigns the client to a server, or sends it `wait` if none is available. */
-  assign(client: Client): void {
+  assign(client: Client, available = this.servers.serving()): void {
     this.unassign(client);
-    const server = this.startup.isOpen ? (this.preferredOf(client) ?? this.leastOccupied(client)) : undefined;
+    const server = this.startup.isOpen
+      ? (this.preferredOf(client) ?? this.leastOccupied(client, available))
+      : undefined;
     if (server) this.assignTo(client, server);
     else this.out.toClient(client.peer, this.startup.waitStatus());
   }
@@ -56,14 +58,16 @@ export class Placement {
   /**
    * Call this after any change in the servers' state. Assigns waiting clients, or sends them the new reason for waiting.
    * @param displaced clients that lost their server and have not been notified yet
+   * @param available the servers to which the displaced clients may go
    */
-  review(displaced: readonly Client[]): void {
+  review(displaced: readonly Client[], available = this.servers.serving()): void {
     const waitStatus = this.startup.waitStatus();
     const serves = this.startup.isOpen && this.servers.serving().length > 0;
     const summary = serves ? 'serves' : `${waitStatus.reason} ${waitStatus.connected}/${waitStatus.needed}`;
     const waiting = summary === this.lastStatus ? displaced : this.clients.waiting();
     this.lastStatus = summary;
-    for (const client of waiting) this.assign(client);
+    const moved = new Set(displaced);
+    for (const client of waiting) this.assign(client, moved.has(client) ? available : undefined);
   }
 
   private assignTo(client: Client, server: ConnectedServer): void {
@@ -86,8 +90,7 @@ export class Placement {
   }
 
   /** Chooses the available server with the fewest clients. The leader wins ties, because posts sent to it need not be forwarded. */
-  private leastOccupied({ account }: Client): ConnectedServer | undefined {
-    const serving = this.servers.serving();
+  private leastOccupied({ account }: Client, serving: readonly ConnectedServer[]): ConnectedServer | undefined {
     const atHome = serving.filter(({ id }) => account.homeServers.includes(id));
     let emptiest: ConnectedServer | undefined;
     for (const server of atHome.length > 0 ? atHome : serving) {

@@ -65,7 +65,9 @@ export class ServerLifecycle {
       this.out.log('info', `server ${server.id} had ${displaced.length} clients: moving them to others`);
     const successor = this.servers.admitClaimant(server.id, nowMs);
     if (successor) this.onJoined(successor, displaced, nowMs);
-    else this.placement.review(displaced);
+    // If the server was the leader, the others may already have stopped serving for the election. Leaving them out would
+    // send all of its clients to the one that happens to serve first.
+    else this.placement.review(displaced, this.servers.latelyServing());
   }
 
   /**

@@ -134,6 +134,13 @@ export class Servers {
     return this.all().filter((server) => server.beat.serving);
   }
 
+  /** The servers that can serve, or that could until their latest heartbeat. */
+  latelyServing(): readonly ConnectedServer[] {
+    return this.all().filter(
+      ({ beat, servingSinceMs, idleSinceMs = 0 }) => beat.serving || servingSinceMs < idleSinceMs,
+    );
+  }
+
   /** Extends the servers' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
   ignorePause(ms: number, nowMs: number): void {
     for (const server of this.connected.values()) {

@@ -144,6 +144,27 @@ describe('at the balancer, the death of a server', () => {
     return clients;
   };
 
+  test.each([[[1]], [[1, 3]]])(
+    'spreads its clients evenly although the servers %j have just lost it as their leader',
+    (ids) => {
+      const world = World.open();
+      sixOn(world);
+      world.pass(100);
+      for (const id of ids) world.beat(world.server(id), { serving: false });
+      world.killServer(2);
+      for (const id of ids) world.beat(world.server(id), { serving: true });
+      expect(world.occupancy()).toEqual([3, 0, 3]);
+    },
+  );
+
+  test('gives none of its clients to a server that has repeated that it cannot serve', () => {
+    const world = World.open();
+    sixOn(world);
+    for (const _ of [1, 2]) world.beat(world.server(1), { serving: false });
+    world.killServer(2);
+    expect(world.occupancy()).toEqual([2, 0, 4]);
+  });
+
   test('moves its clients at once if its connection closes', () => {
     const world = World.open();
     const clients = sixOn(world);
