@@ -60,8 +60,9 @@ test('synod post --alert --wait exits with 0 once the alert is resolved; --urgen
   expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
   await send({ type: 'resolve-alert', room: 'lobby', index });
   expect(await waiting).toMatchObject({ status: 0, stdout: expect.stringContaining('resolved') });
+  // An alert that returns within 30 minutes continues its escalation, so it waits for the next repetition.
   await fire();
-  expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('waiting') });
+  expect(await fire('--urgent')).toMatchObject({ status: 0, stdout: expect.stringContaining('pages within') });
   const unaddressed = await run(['post', '--alert', 'disk', 'disk is full', '--urgent'], token);
   expect(unaddressed).toMatchObject({ status: 67, stderr: expect.stringContaining('mentions nobody') });
 });

@@ -543,8 +543,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-old-report-reopens-an-alert', {
     path: 'src/chat/features/alerts/reports.ts',
-    from: "if (newer !== undefined && newer < 0) return 'ignore';",
-    to: '',
+    from: 'if (newer !== undefined && newer < 0) {',
+    to: 'if (false as boolean) {',
   }),
   mutant('a-summary-card-stays-behind', {
     path: 'src/chat/features/alerts/reports.ts',
