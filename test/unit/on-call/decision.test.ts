@@ -46,3 +46,17 @@ test.each([
   const carried = paged(1, 1, 2);
   expect(isCarried(carried, [carried, ...others])).toBe(expected);
 });
+
+test.each([
+  [55, 15, 2],
+  [61, 5, 1],
+])(
+  'a follow-up that is raised %i minutes after the first one waits %i minutes, and counts as number %i',
+  (gap, wait, count) => {
+    const waitingSince = NOW - wait * MINUTE_MS;
+    const history = { pagedAt: [], followUps: { count: 1, lastAt: waitingSince - gap * MINUTE_MS } };
+    const cards = [card(1, { isFollowUp: true, waitingSince })];
+    const page = decide({ cards, history, hasNewRecipient: false, isOverAllowance: false }, NOW);
+    expect(page?.history.followUps).toEqual({ count, lastAt: NOW });
+  },
+);
