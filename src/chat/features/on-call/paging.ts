@@ -166,7 +166,7 @@ const snoozeWebhook = command(
     const text = snoozeNotice(person, `all alerts of ${sender}`, minutes);
     tellOnCall(application, number, person, text);
     for (const room of pagingRoomsOf(state, number))
-      application.addEvent(room, withoutCommand(author.nick, author.number), { kind: 'notice', text });
+      application.addEvent(room, withoutCommand(NOTICE_SENDER_NICK), { kind: 'notice', text });
   },
 ).publish('open a maintenance window: the alerts of a bot or webhook page nobody for some minutes; 0 ends it');
 
