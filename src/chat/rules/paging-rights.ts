@@ -30,6 +30,11 @@ export function mayManageGroup(state: ChatState, actor: Actor, group: UserGroup)
   return state.actsAsAdmin(actor) || (group.managers.includes(number) && maySeeGroups(state, actor));
 }
 
+/** Returns the group that a webhook's alerts page, whether or not the webhook is trusted. */
+export function alertGroupOf(state: ChatState, author: number): UserGroup | undefined {
+  return groupNumbered(state, state.table(AlertGroups).get(String(author))?.group ?? 0);
+}
+
 /**
  * Returns the group that a trusted webhook pages, or undefined if the webhook is not trusted. A webhook is trusted if an
  * admin or a manager has made it page a group, which gives it a budget of its own.

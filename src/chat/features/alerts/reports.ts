@@ -466,15 +466,11 @@ export function resolveByHand(application: Application, card: AlertCard, person:
   const { state, time, monotonicTime, work } = application;
   const { key, nick } = person;
   // The other copies of one of Synod's own alerts stay open. They count as acknowledged, or they would page in its place.
-  if (card.author === 0)
-    own(
-      application,
-      person,
-      state
-        .table(TrackedAlerts)
-        .ofMessage(card)
-        .filter(({ owner }) => !owner),
-    );
+  if (card.author === 0) {
+    const tracked = state.table(TrackedAlerts).ofMessage(card);
+    const unowned = tracked.filter(({ owner }) => !owner);
+    own(application, person, unowned);
+  }
   const alerts = state.table(Alerts);
   const firing = alerts.find('firing', messageKey(card));
   work.chargeScan(key, firing.length);

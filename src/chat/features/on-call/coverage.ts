@@ -8,6 +8,7 @@ import type { Request } from '../../rules/application';
 import { allowsUrgent } from '../../rules/escalations';
 import { tell } from '../../rules/notices';
 import {
+  alertGroupOf,
   isOutsider,
   pagingRoomsOf,
   senderName,
@@ -22,7 +23,7 @@ import { PagingSettings } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { groupNumbered, type UserGroup } from '../../state/user-groups';
+import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { MINUTE_MS } from '../../values/limits';
@@ -88,7 +89,7 @@ export function levelsOf(state: ChatState, first: UserGroup | undefined, room: R
   return withFallbacks(state, first).map((group) => {
     const people = group.members.flatMap((one) => state.personNumbered(one) ?? []);
     const level = { group, afterMs, recipients: people.map((one) => recipientIn(state, one, room, isTrusted)) };
-    if (level.recipients.some(isReached)) afterMs += (group.fallback?.afterMinutes ?? 0) * MINUTE_MS;
+    if (reachesSomebody(level)) afterMs += (group.fallback?.afterMinutes ?? 0) * MINUTE_MS;
     return level;
   });
 }
@@ -119,7 +120,7 @@ function hasUnusedRenewal(state: ChatState, { key }: Person): boolean {
 
 /** Returns the worst gap of a webhook that has a group. It names no room, because the room may be private. */
 export function gapOf(state: ChatState, author: number): CoverageGap | undefined {
-  const group = groupNumbered(state, state.table(AlertGroups).get(String(author))?.group ?? 0);
+  const group = alertGroupOf(state, author);
   if (!group) return undefined;
   const sender = senderName(state, author);
   const isTrusted = trustedGroupOf(state, author) !== undefined;
@@ -134,13 +135,14 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
       `${why.advice}, or turn its paging off`,
       true,
     );
+  const rooms = pagingRoomsOf(state, author);
   const { room: lost } = state.table(PagingSettings).of(String(author));
   const confirm = `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`;
-  if (lost && !pagingRoomsOf(state, author).some(({ key }) => key === lost)) {
+  if (lost && !rooms.some(({ key }) => key === lost)) {
     const text = `${sender} cannot page @${group.name} in one of its rooms, because it was removed from there`;
     return gap(text, `add it to that room again, or ${confirm} if it need not report there`, true);
   }
-  const chains = pagingRoomsOf(state, author).map((room) => levelsOf(state, group, room, isTrusted));
+  const chains = rooms.map((room) => levelsOf(state, group, room, isTrusted));
   const unreachable = chains.find((levels) => !levels.some(reachesSomebody));
   const level = (unreachable ?? chains.flat()).find((one) => !reachesSomebody(one));
   if (level) {

@@ -8,6 +8,7 @@ import { UrgentMessages } from '../../rules/escalations';
 import { command, feature, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import {
+  alertGroupOf,
   isOutsider,
   mayManageGroup,
   pagingRoomsOf,
@@ -122,7 +123,7 @@ export function visibleWebhook({ state, actor }: Asker, nick: PersonRef): Person
  * call, and the members who may post in its rooms.
  */
 export function refuseOperator({ state, actor, person }: Request, webhook: Person): Result {
-  const group = groupNumbered(state, state.table(AlertGroups).get(String(webhook.number))?.group ?? 0);
+  const group = alertGroupOf(state, webhook.number);
   if (!group) return refuse('webhook-pages-nobody', webhook.nick);
   if (webhook.key === person.key || mayManageGroup(state, actor, group) || group.members.includes(person.number))
     return;
@@ -189,7 +190,7 @@ function setRule(request: Request, author: number, group: UserGroup | undefined,
 }
 
 /** Finds the group that the sender wants some rooms' alerts to page, unless that is refused. No name gives undefined. */
-function groupToPage({ state, actor }: Asker, author: number, rooms: readonly Room[], written: string | undefined) {
+function findGroupToPage({ state, actor }: Asker, author: number, rooms: readonly Room[], written: string | undefined) {
   if (written === undefined) return undefined;
   const name = written.replace(/^@/, '');
   const group = groupNamed(state, name);
@@ -203,10 +204,10 @@ export function setAlertGroup(request: Request, nick: PersonRef, name: string | 
   const { application, state, actor, author } = request;
   const webhook = visibleWebhook(request, nick);
   if ('code' in webhook) return refuse('not-your-bot', nick);
-  const before = groupNumbered(state, state.table(AlertGroups).get(String(webhook.number))?.group ?? 0);
+  const before = alertGroupOf(state, webhook.number);
   const mayReplace = mayManageBot(state, actor, webhook) || !before || mayManageGroup(state, actor, before);
   const refusal = mayReplace ? refuseChange(state, actor, webhook) : refuse('only-managers-page', before.name);
-  const group = refusal ?? groupToPage(request, webhook.number, pagingRoomsOf(state, webhook.number), name);
+  const group = refusal ?? findGroupToPage(request, webhook.number, pagingRoomsOf(state, webhook.number), name);
   if (group && 'code' in group) return group;
   if (!group && !before) return undefined;
   if (group) state.table(OwnBudgets).put({ key: webhook.key });
@@ -242,7 +243,7 @@ const setHealthGroup = adminCommand(
     const room = name === undefined ? undefined : roomOf(state, person, which);
     if (name !== undefined && !room) return notInRoom(which);
     if (room?.options.includes('archived')) return refuse('archived', room.name);
-    const group = groupToPage(request, 0, room ? [room] : [], name);
+    const group = findGroupToPage(request, 0, room ? [room] : [], name);
     if (group && 'code' in group) return group;
     state.table(PagingSettings).merge({ author: 0, room: room?.key ?? '' });
     const done = setRule(request, 0, group, 'critical');

@@ -36,7 +36,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     to: '!person.rooms.has(room.key)',
   }),
   fault('the-fallback-waits-for-somebody-without-a-device', 40, `${ON_CALL}/coverage.ts`, {
-    from: 'if (level.recipients.some(isReached)) afterMs',
+    from: 'if (reachesSomebody(level)) afterMs',
     to: 'if (level.recipients.some(isPaged)) afterMs',
   }),
   fault('the-room-of-a-heartbeat-can-be-archived', 2, 'src/chat/rules/paging-rights.ts', {
