@@ -71,6 +71,13 @@ describe('without a group for them', () => {
     expect(pagesWithin(world, MINUTE_MS)).toEqual(['alice', 'bob']);
   });
 
+  test('the acknowledgement of one problem does not cover a different one', () => {
+    const world = withTwoAdmins();
+    announce(world, 'firing');
+    world.does(BOB, ACKNOWLEDGE);
+    expect(pagesIn(world, world.apply(LOSS))).toEqual(['alice', 'bob']);
+  });
+
   test('a former admin is no longer paged', () => {
     const world = withTwoAdmins();
     announce(world, 'firing');

@@ -132,3 +132,13 @@ test('a snooze that names an outdated revision says that the card has changed', 
   const snooze = { type: 'snooze', room: 'ops', index: 1, minutes: 60, revision: 1 } as const;
   expect(answerTo(world, BOB, snooze)).toBe('message 1 has changed; look at it again, and then snooze it');
 });
+
+test('an acknowledgement of what was shown during a snooze does not cover the alert once the snooze has ended', () => {
+  const world = staffed();
+  fire(world, DATABASE);
+  must(world, CAROL, { type: 'snooze', room: 'ops', index: 1, minutes: 1 });
+  const revision = world.state.position;
+  pass(world, MINUTE_MS);
+  must(world, BOB, { type: 'acknowledge-alerts', room: 'ops', index: 1, revision });
+  expect(pages(world, pass(world, 5 * MINUTE_MS))).toEqual(['bob']);
+});
