@@ -148,7 +148,7 @@ const withoutRules = {
 const withoutGatewayMessages = {
   name: 'without the messages of gateways',
   setup: (build) =>
-    build.onLoad({ filter: /src\/protocol\/wire\/(relay|pushes)\.ts$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /src\/protocol\/wire\/(relay|outbox|outbox-of-0\.5)\.ts$/ }, ({ path: file }) => {
       const messages = readFileSync(file, 'utf8').match(/^export const \w+ = typed\('\w+'/gm);
       return {
         contents: `import { typed } from '../../lib/schema'; ${messages.map((one) => `${one}, {});`).join('')}`,
@@ -169,7 +169,15 @@ const SERVER_CONSTANTS = [
   ...['ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
   // The layouts of the replicated state, and the forms of `--json` input.
   ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'ContactMethod'],
-  ...['Subscriber', 'PushNotification', 'NEW_NOTIFICATION', 'NOTIFIED_MESSAGE', 'TransactionalMail', 'MailService'],
+  ...[
+    'Contact',
+    'QueuedNotification',
+    'QueueEntry',
+    'NEW_NOTIFICATION',
+    'NOTIFIED_MESSAGE',
+    'TransactionalMail',
+    'MailService',
+  ],
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],

@@ -30,7 +30,7 @@ import type { Sync } from './clients/sync';
 import type { Checkpoints } from './disk/checkpoints';
 import type { DiskEventReports } from './disk/disk-event-reports';
 import type { Housekeeping } from './housekeeping/housekeeping';
-import type { PushRequests } from './push/push-requests';
+import type { OutboxRequests } from './outbox/outbox-requests';
 import type { Indexer } from './search/indexer';
 import type { AssignedClient } from './state/assigned';
 import type { ServerContext } from './state/context';
@@ -49,7 +49,7 @@ export class Applier {
     private readonly presence: PresenceUpdates,
     private readonly sync: Sync,
     private readonly indexer: Indexer,
-    private readonly pushes: PushRequests,
+    private readonly outbox: OutboxRequests,
     private readonly housekeeping: Housekeeping,
     private readonly gateways: Gateways,
     private readonly diskEvents: DiskEventReports,
@@ -117,7 +117,7 @@ export class Applier {
     }
     sendSidebarChanges(this.context, result);
     this.presence.onApplied(result);
-    this.pushes.onApplied(result);
+    this.outbox.onApplied(result);
     this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);

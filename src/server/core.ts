@@ -46,6 +46,8 @@ import { Eraser } from './disk/eraser';
 import { Scrubber } from './disk/scrubber';
 import { Housekeeping } from './housekeeping/housekeeping';
 import { Leases } from './housekeeping/leases';
+import { OutboxRequests } from './outbox/outbox-requests';
+import { SenderWatch } from './outbox/sender-watch';
 import { Bootstrap } from './peers/bootstrap';
 import { Divergence } from './peers/divergence';
 import { FileSender } from './peers/file-sender';
@@ -53,8 +55,6 @@ import { LinkProbes } from './peers/link-probes';
 import { Members } from './peers/members';
 import { PeerLogs } from './peers/peer-logs';
 import { Restoring } from './peers/restoring';
-import { PushRequests } from './push/push-requests';
-import { SenderWatch } from './push/sender-watch';
 import { AgreementTimer } from './reports/agreement-timer';
 import { answerBackup, type BackupRequest } from './reports/backup-requests';
 import { type PagingHealth, PagingHealthCache } from './reports/paging-health';
@@ -204,7 +204,7 @@ export class ServerCore {
     this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, this.diskEvents, stored);
     this.sync = new Sync(this.context);
     this.presence = new PresenceUpdates(this.context);
-    const pushes = new PushRequests(this.context);
+    const outbox = new OutboxRequests(this.context);
     this.housekeeping = new Housekeeping(this.context);
     const { context, checkpoints, presence, sync, indexer, housekeeping } = this;
     this.gateways = new Gateways(context, housekeeping, presence, sync);
@@ -214,7 +214,7 @@ export class ServerCore {
       presence,
       sync,
       indexer,
-      pushes,
+      outbox,
       housekeeping,
       this.gateways,
       this.diskEvents,
@@ -224,7 +224,7 @@ export class ServerCore {
     this.linkProbes = new LinkProbes(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping, this.linkProbes);
     const { openings, typing, uploads, gateways, balancers } = this;
-    this.requests = new ClientRequests(context, openings, typing, uploads, indexer, pushes, sync, gateways, balancers);
+    this.requests = new ClientRequests(context, openings, typing, uploads, indexer, outbox, sync, gateways, balancers);
     this.leases = new Leases(this.context);
     this.senderWatch = new SenderWatch(this.context, () => this.housekeeping.serving());
     this.members = new Members(this.context, () =>

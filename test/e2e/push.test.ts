@@ -6,7 +6,7 @@ import { IrcClient } from '../support/harness/irc-client';
 import { freePorts } from '../support/harness/ports';
 import { closeAll, closedLater, testWith } from '../support/harness/programs';
 import { until } from '../support/harness/until';
-import { certificate, HOST, Phone, type Posted, pushService } from '../unit/gateway/push/service';
+import { certificate, HOST, Phone, type Posted, pushService } from '../unit/gateway/channels/push-service';
 import { pushChromium } from './push-chromium';
 
 afterEach(closeAll);

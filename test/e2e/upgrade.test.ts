@@ -16,7 +16,7 @@ import { until } from '../support/harness/until';
 import { personKey } from '../support/people';
 import { alert } from '../unit/chat/monitor';
 import { subscribing } from '../unit/chat/subscribing';
-import { certificate, Phone, pushService } from '../unit/gateway/push/service';
+import { certificate, Phone, pushService } from '../unit/gateway/channels/push-service';
 import { installRelease } from './releases/program';
 
 const URGENT: Command = { type: 'say', room: 'lobby', text: '@oncall wake up', kind: 'urgent' };

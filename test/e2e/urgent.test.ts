@@ -9,7 +9,7 @@ import { closeAll, closedLater, testWith } from '../support/harness/programs';
 import { openSession } from '../support/harness/session';
 import { until } from '../support/harness/until';
 import { personKey } from '../support/people';
-import { certificate, pushService } from '../unit/gateway/push/service';
+import { certificate, pushService } from '../unit/gateway/channels/push-service';
 import { pushChromium } from './push-chromium';
 
 afterEach(closeAll);

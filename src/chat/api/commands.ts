@@ -25,7 +25,7 @@ import { ReportDiskEvent } from '../features/alerts/disk-events';
 import { Announce, AnnounceAlerts, BackedUp, ReportBackup } from '../features/alerts/health-notices';
 import { UploadedChunk } from '../features/files/uploads';
 import { isBatchable, type Messages, Say } from '../features/messages/messages';
-import { Active } from '../features/notifications/push';
+import { Active } from '../features/outbox/web-push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';
 import { numbered } from '../rules/feature';

@@ -26,7 +26,6 @@ import { pins } from '../features/messages/pins';
 import { reactions } from '../features/messages/reactions';
 import { inbox } from '../features/notifications/inbox';
 import { notifications } from '../features/notifications/levels';
-import { push } from '../features/notifications/push';
 import { readMarkers } from '../features/notifications/read-markers';
 import { reminders } from '../features/notifications/reminders';
 import { threads } from '../features/notifications/threads';
@@ -35,6 +34,8 @@ import { paging } from '../features/on-call/paging';
 import { unreachable } from '../features/on-call/unreachable';
 import { urgent } from '../features/on-call/urgent';
 import { userGroups } from '../features/on-call/user-groups';
+import { attempts } from '../features/outbox/attempts';
+import { webPush } from '../features/outbox/web-push';
 import { lookups } from '../features/profiles/lookups';
 import { nicks } from '../features/profiles/nicks';
 import { profiles } from '../features/profiles/profiles';
@@ -70,7 +71,7 @@ export const FEATURES = [
   bots,
   consumers,
   locks,
-  push,
+  webPush,
   pins,
   inbox,
   threads,
@@ -98,4 +99,5 @@ export const FEATURES = [
   personExports,
   lockedOut,
   paging,
+  attempts,
 ] as const;

@@ -17,14 +17,15 @@ import {
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import type { ClusterConfig } from '../../config/schema';
+import { mailChannel } from '../../gateway/channels/mail/mail';
+import { Smtp } from '../../gateway/channels/mail/smtp';
+import { webMessage } from '../../gateway/channels/web-push/web-message';
+import { type Deliver, webPushChannel } from '../../gateway/channels/web-push/web-push';
 import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
 import { Multiplexer } from '../../gateway/multiplexer/multiplexer';
 import { AS_GATEWAY } from '../../gateway/multiplexer/upstream';
-import type { MailerOptions } from '../../gateway/push/mailer';
-import { type Deliver, PushSender } from '../../gateway/push/sender';
-import { Smtp } from '../../gateway/push/smtp';
-import { webMessage } from '../../gateway/push/web-message';
+import { OutboxSender } from '../../gateway/outbox/sender';
 import { Authenticator } from '../../gateway/sessions/authenticator';
 import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/sessions/cluster-connection';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
@@ -57,10 +58,19 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const connection = { ...balancers, sharedConnection: multiplexer, baseLink };
   const view: ClusterView = { addresses: () => addresses.reported, problem: () => upstream.problem };
   const name = flags.name ?? `${cluster}.synod`;
-  const server = config && smtpOf(config);
+  const smtp = config && smtpOf(config);
   const sealer = new Sealer(mailKeyOf(secret), thisMachine);
-  const mail = server && { server, baseLink, derive: (purpose: string) => sealer.derive(purpose) };
-  const pushes = pushSenderOf(connection, secret, url, name, mail);
+  const pushes = new OutboxSender({
+    connect: connectAsGateway(connection, secret),
+    vapid: vapidKeysOf(secret).publicKey,
+    channels: {
+      'web-push': webPushOf(secret, url, name),
+      mail: smtp && mailChannel(smtp, baseLink, thisMachine.clock),
+    },
+    derive: (purpose) => sealer.derive(purpose),
+    machine: thisMachine,
+    log: logOf('gateway'),
+  });
   const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));
   const irc = ircService({
     ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
@@ -137,24 +147,11 @@ export function smtpOf(config: ClusterConfig): Smtp | undefined {
   return config.mail && new Smtp({ ...config.mail, readPassword: () => readMailPassword(config) });
 }
 
-function pushSenderOf(
-  connection: ClusterConnection,
-  secret: Uint8Array,
-  url: string,
-  server: string,
-  mail: MailerOptions | undefined,
-): PushSender {
+/** @param server the gateway's name on IRC */
+function webPushOf(secret: Uint8Array, url: string, server: string) {
   const { publicKey, privateKey } = vapidKeysOf(secret);
   const { origin } = new URL(url || DEFAULT_URL);
   const deliver: Deliver = async (...push) =>
-    (await import('../../gateway/push/deliver')).deliver({ publicKey, privateKey, origin }, ...push);
-  return new PushSender({
-    connect: connectAsGateway(connection, secret),
-    vapid: publicKey,
-    write: (push) => (push.form === 'web' ? webMessage(push) : ircMessage(push, server)),
-    deliver,
-    mail,
-    machine: thisMachine,
-    log: logOf('gateway'),
-  });
+    (await import('../../gateway/channels/web-push/push-service')).deliver({ publicKey, privateKey, origin }, ...push);
+  return webPushChannel((push) => (push.keys?.form === 'web' ? webMessage(push) : ircMessage(push, server)), deliver);
 }

@@ -50,6 +50,7 @@ const REPLY_TYPES = {
   content: 'content',
   pushes: 'pushes',
   mails: 'mails',
+  outbox: 'outbox',
   sync: 'sync',
   export: 'export',
 } as const;
@@ -65,7 +66,7 @@ type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPE
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
 export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
-type QuietType = 'chunk' | 'content' | 'pushes' | 'mails' | 'sync' | 'export';
+type QuietType = 'chunk' | 'content' | 'pushes' | 'mails' | 'outbox' | 'sync' | 'export';
 export type QuietQuery = Extract<SingleQuery, { readonly type: QuietType }>;
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
@@ -105,7 +106,7 @@ interface Pending extends QueryOptions {
 
 function hasNewQuery({ query }: Pending): boolean {
   if (query.type === 'sync') return query.subscriptions.some(({ call }) => isNewQuery(call));
-  return query.type === 'query' && isNewQuery(query);
+  return query.type === 'outbox' || (query.type === 'query' && isNewQuery(query));
 }
 
 /** Whether the query was added in this release, so that a server of the previous release cannot decode it. */
@@ -392,6 +393,7 @@ export class Queries {
       case 'content':
       case 'pushes':
       case 'mails':
+      case 'outbox':
       case 'sync':
       case 'export':
         return undefined;

@@ -754,6 +754,7 @@ export class ClientSession {
       case 'content':
       case 'pushes':
       case 'mails':
+      case 'outbox':
       case 'export':
         return this.queries.onAnswer(message);
       case 'renamed':

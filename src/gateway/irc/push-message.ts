@@ -2,9 +2,8 @@
 
 import { shorten } from '../../chat/values/text';
 import type { MessageEvent } from '../../client/session/events';
-import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
-import type { PushMessage } from '../push/sender';
-import { messageOf } from '../push/web-message';
+import type { DueNotification, EndedNotification } from '../../protocol/wire/outbox';
+import { messageOf, type PushMessage } from '../channels/web-push/web-message';
 import { GatewayCache } from './cache';
 import { idOfMessage } from './ids';
 import { bytesLeft, formatMessage } from './message';
@@ -17,11 +16,12 @@ const EMPTY_CACHE = new GatewayCache();
  * Formats a push notification as one IRC line.
  * @param server the name of the gateway
  */
-export function ircMessage(push: DuePush, server: string): PushMessage {
-  const { form, nick, ended } = push;
+export function ircMessage(push: DueNotification, server: string): PushMessage {
+  const { keys, nick, ended } = push;
   const message = messageOf(push);
   if (message) return { payload: payloadOf(message, nick), ended: ended.map(({ position }) => position) };
-  const isReportable = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
+  const isReportable = ({ why }: EndedNotification) =>
+    why === 'read' || (why === 'deleted' && keys?.form === 'irc-redact');
   const last = ended.findLast(isReportable);
   // Select the ended notifications that count as handled by this push. A push holds only one IRC line: a REDACT for one deleted message,
   // or a MARKREAD for one room. A notification that would need a second line is left for a later push.

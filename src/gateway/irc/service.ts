@@ -4,7 +4,7 @@ import type { ChatLimits } from '../../chat/values/limits';
 import type { Logger } from '../../lib/log';
 import { freshRandom, type Machine } from '../../lib/machine';
 import type { Output } from '../net/output';
-import type { PushSender } from '../push/sender';
+import type { OutboxSender } from '../outbox/sender';
 import { FailedLogins } from '../sessions/accounts';
 import type { Authenticator } from '../sessions/authenticator';
 import type { Connect } from '../sessions/cluster-connection';
@@ -25,7 +25,7 @@ export interface IrcOptions {
   readonly names: ChatLimits;
   /** The upload URL, to which each client's token is appended; undefined if this gateway has no web port. */
   readonly uploadUrl?: string;
-  readonly pushes: Pick<PushSender, 'vapid' | 'isInUse'>;
+  readonly pushes: Pick<OutboxSender, 'vapid' | 'isInUse'>;
   readonly authenticator: Authenticator;
   readonly connect: Connect;
   readonly machine: Machine;

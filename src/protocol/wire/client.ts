@@ -52,8 +52,9 @@ import { Ballot, MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './events';
 import { MAX_LOGIN_BYTES, MAX_LOGIN_GROUPS, MAX_REQUEST_BYTES, MAX_REQUEST_VALUES, MAX_SENT_BYTES } from './limits';
 import { packPayload, unpackPayload } from './msgpack';
+import { OutboxAnswer, OutboxRequest } from './outbox';
+import { MailsAnswer, MailsRequest, PushesAnswer, PushesRequest } from './outbox-of-0.5';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
-import { MailsAnswer, MailsRequest, PushesAnswer, PushesRequest } from './pushes';
 import { AttachRequest, RelayMessage, RelayRequest } from './relay';
 import { SyncMessage, SyncRequest } from './sync';
 
@@ -224,6 +225,7 @@ export const ClientRequest = union(
    * command that authorized the export (ADR 91).
    */
   typed('export', { id: count, grant: count, from: ExportCursor }),
+  OutboxRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -396,7 +398,7 @@ export const ServerMessage = union(
   /** The response to `content`, possibly shorter than requested. `media` and `size` are the media type and the total length. */
   typed('content', { id: count, media: text, size: count, bytes }),
   PushesAnswer,
-  /** Prompts the push gateway to poll again, because the response to `pushes` may have changed. */
+  /** Prompts a gateway to poll again, because the response to `outbox` may have changed. */
   typed('pushes-due', {}),
   /**
    * The response to `thread`: the root and a page of replies, each followed by the events that target it. `more` and `moreAfter`:
@@ -424,6 +426,7 @@ export const ServerMessage = union(
     profile: optional(text),
     photo: optional(Attachment),
   }),
+  OutboxAnswer,
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -13,6 +13,7 @@ import { budgetOwnerOf } from '../../chat/rules/budgets';
 import { isGatewaySession } from '../../chat/rules/feature';
 import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/rules/visibility';
 import type { Room } from '../../chat/state/rooms';
+import { VERSION_0_6 } from '../../chat/values/cluster';
 import { type EventRun, runOf } from '../../chat/values/events';
 import type { PersonKey, SessionId } from '../../chat/values/ids';
 import { fold } from '../../chat/values/names';
@@ -32,13 +33,14 @@ import {
   type WireRun,
 } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
+import { downgradeAnswer, upgradeRequest } from '../../protocol/wire/outbox-of-0.5';
 import type { History } from '../../store/history/history';
 import { firstMessage, positionOf, type RoomSpan } from '../../store/history/message-lookup';
 import { isMessage, MAX_LATER, type Missed, readMissed, thinned } from '../../store/history/reading';
 import { type RoomView, readPageWithThreads, readThread } from '../../store/history/threads';
 import type { Work } from '../../store/journal/file-tasks';
 import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tasks';
-import type { PushRequests } from '../push/push-requests';
+import type { OutboxRequests } from '../outbox/outbox-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
 import { authorsNamed, readFound, searchedRooms, withForms } from '../search/results';
@@ -102,7 +104,7 @@ export class ClientRequests {
     private readonly typing: TypingUpdates,
     private readonly uploads: Uploads,
     private readonly indexer: Indexer,
-    private readonly pushes: PushRequests,
+    private readonly outbox: OutboxRequests,
     private readonly sync: Sync,
     private readonly gateways: Gateways,
     private readonly balancers: Balancers,
@@ -170,7 +172,7 @@ export class ClientRequests {
       const message = 'only a gateway may ask about pushes and sign-ins, and its own session may ask nothing else';
       return this.sendError(client, id, 'not-allowed', message);
     }
-    if (request.type === 'active') return this.pushes.onActive(client, request.on);
+    if (request.type === 'active') return this.outbox.onActive(client, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // Uploads, searches, exports and counting unread messages may take long, so each gets its own queue and does not
@@ -214,9 +216,10 @@ export class ClientRequests {
         return done(this.sync.onRequest(client, request));
       case 'place':
         return this.onPlace(client, request, done);
+      case 'outbox':
       case 'pushes':
       case 'mails':
-        return this.onPushes(client, request, done);
+        return this.onOutbox(client, request, done);
       case 'typing':
         this.typing.onClient(client, request.room, request.on);
         return done(0);
@@ -564,13 +567,19 @@ export class ClientRequests {
     });
   }
 
-  private onPushes(client: AssignedClient, request: RequestOf<'pushes' | 'mails'>, done: Done): void {
-    const { id } = request;
-    this.pushes.onQuery(client, request);
-    const reading = () => this.pushes.read(client, request);
+  private onOutbox(client: AssignedClient, poll: RequestOf<'outbox' | 'pushes' | 'mails'>, done: Done): void {
+    const { id, type } = poll;
+    // The gateway could not report its attempts yet. The error makes it poll and report as 0.5.0 does.
+    if (type === 'outbox' && !this.context.chat.isEnabled(VERSION_0_6)) {
+      this.sendError(client, id, 'upgrading', 'this poll is not available until all servers are upgraded');
+      return done(0);
+    }
+    const request = type === 'outbox' ? poll : upgradeRequest(poll);
+    this.outbox.onQuery(client, request);
+    const reading = () => this.outbox.read(client, request);
     this.read(client, id, done, reading, (work) => {
-      const { answer, lookedAt } = this.pushes.answer(client, request, work, (runs) => this.shown(runs));
-      this.context.sendTo(client, answer);
+      const { answer, lookedAt } = this.outbox.answer(client, request, work, (runs) => this.shown(runs));
+      this.context.sendTo(client, type === 'outbox' ? answer : downgradeAnswer(answer, type));
       return STEP_BYTES * lookedAt;
     });
   }
@@ -639,7 +648,7 @@ export class ClientRequests {
 
 function isForGateways(request: ClientRequest): boolean {
   if (request.type === 'query') return QUERIES.get(request.what)?.isForGateways === true;
-  return request.type === 'pushes' || request.type === 'mails';
+  return request.type === 'outbox' || request.type === 'pushes' || request.type === 'mails';
 }
 
 function formatNotFound(room: string, index: number): string {

@@ -6,7 +6,7 @@ import { Heartbeats } from '../../chat/features/alerts/heartbeats';
 import { isLinkEnded } from '../../chat/features/credentials/device-links';
 import { Branding, pictureOf } from '../../chat/features/files/pictures';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/files/uploads';
-import { MailService } from '../../chat/features/notifications/mail-state';
+import { MailService } from '../../chat/features/outbox/mail-state';
 import { Profiles } from '../../chat/features/profiles/profiles';
 import { isTimeZone } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';

@@ -4,7 +4,7 @@
  */
 
 import { type Batch, type Command, unbatched } from '../../../src/chat/api/commands';
-import { Pushes } from '../../../src/chat/features/notifications/push';
+import { Contacts } from '../../../src/chat/features/outbox/contact-methods';
 import type { ChatMachine } from '../../../src/chat/machine';
 import type { ChatEvent, Outcome } from '../../../src/chat/values/events';
 import type { Random } from '../../../src/lib/prng';
@@ -150,9 +150,9 @@ export class AlertPages {
   /** The nicks of the people whose pushes have failed so often that the chat need not wait for them. */
   private failing(): string[] {
     const { chat } = this.cluster.checks;
-    const subscribers = chat.table(Pushes).rows();
-    return subscribers.flatMap(({ person, subscriptions }) =>
-      subscriptions.some(({ failures }) => failures >= BROKEN_AFTER_FAILURES) ? chat.nickOf(person) : [],
+    const subscribers = chat.table(Contacts).rows();
+    return subscribers.flatMap(({ person, methods }) =>
+      methods.some(({ failures }) => failures >= BROKEN_AFTER_FAILURES) ? chat.nickOf(person) : [],
     );
   }
 }

@@ -527,8 +527,8 @@ export const mutants: readonly Mutant[] = [
     to: '',
   }),
   mutant('an-acknowledged-page-is-still-pushed', {
-    path: 'src/server/push/next-push.ts',
-    from: "call.state === 'acknowledged' || ",
+    path: 'src/server/outbox/due.ts',
+    from: "escalation.state === 'acknowledged' || ",
     to: '',
   }),
   mutant('missed-steps-are-made-up', {

@@ -9,9 +9,10 @@ import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { Client, type ConnectOptions } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
+import { webMessage } from '../../../src/gateway/channels/web-push/web-message';
+import { type Deliver, webPushChannel } from '../../../src/gateway/channels/web-push/web-push';
 import { AS_GATEWAY } from '../../../src/gateway/multiplexer/upstream';
-import { type Deliver, PushSender } from '../../../src/gateway/push/sender';
-import { webMessage } from '../../../src/gateway/push/web-message';
+import { OutboxSender } from '../../../src/gateway/outbox/sender';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { person } from '../../support/people';
 import { subscribing, VAPID } from '../../unit/chat/subscribing';
@@ -57,7 +58,7 @@ const LEAD_MS = 1500;
 
 export type Until = (condition: () => boolean, atMs: number) => Promise<void>;
 
-/** The private part of a gateway's `PushSender` that the simulator reads. */
+/** The private part of a gateway's `OutboxSender` that the simulator reads. */
 interface Sender {
   readonly isSending: boolean;
 }
@@ -353,17 +354,23 @@ export class OnCall {
           } catch (error) {
             cluster.fail('a push', error);
           }
-          const result = random.next() < this.failing ? 'failed' : 'taken';
+          const result = random.next() < this.failing ? 'retry' : 'accepted';
           machine.timers.after(300 * random.next(), () => {
             cluster.note(machine.host.name, `pushes ${index ?? 'a dismissal'} to ${nick}: ${result}`);
-            if (result === 'taken') onTaken();
+            if (result === 'accepted') onTaken();
             else model.failing.add(nick);
-            machine.timers.after(100 * random.next(), () => resolve({ result, why: '' }));
+            machine.timers.after(100 * random.next(), () => resolve({ result, detail: '' }));
           });
         });
-      const sender = new PushSender({
+      const sender = new OutboxSender({
         connect: (hooks) => connect(cluster, machine, GATEWAY, { ...AS_GATEWAY, sharedConnection, ...hooks }),
-        ...{ vapid: VAPID, write: webMessage, deliver, machine, log: cluster.logOf(machine.host.name) },
+        ...{
+          vapid: VAPID,
+          channels: { 'web-push': webPushChannel(webMessage, deliver) },
+          derive: () => new Uint8Array(32),
+          machine,
+          log: cluster.logOf(machine.host.name),
+        },
       });
       this.senders.set(gateway, sender as unknown as Sender);
     }

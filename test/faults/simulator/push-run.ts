@@ -3,8 +3,9 @@ import { ChatSession } from '../../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../../src/client/session/client';
 import type { Limits } from '../../../src/config/limits';
 import type { OidcConfig } from '../../../src/config/schema';
-import { type Deliver, PushSender } from '../../../src/gateway/push/sender';
-import { webMessage } from '../../../src/gateway/push/web-message';
+import { webMessage } from '../../../src/gateway/channels/web-push/web-message';
+import { type Deliver, webPushChannel } from '../../../src/gateway/channels/web-push/web-push';
+import { OutboxSender } from '../../../src/gateway/outbox/sender';
 import { createLogger } from '../../../src/lib/log';
 import { person } from '../../support/people';
 import { VAPID } from '../../unit/chat/subscribing';
@@ -59,16 +60,23 @@ export class PushRun {
     const deliver: Deliver = ({ nick }, payload) =>
       new Promise((resolve) => {
         if (nick === 'stuck') return void this.stuck++;
-        const result = this.random.next() < 0.8 ? 'taken' : 'failed';
+        const result = this.random.next() < 0.8 ? 'accepted' : 'retry';
         machine.timers.after(300 * this.random.next(), () => {
-          if (result === 'taken') this.pushed.push(JSON.parse(payload).body);
-          machine.timers.after(100 * this.random.next(), () => resolve({ result, why: '' }));
+          if (result === 'accepted') this.pushed.push(JSON.parse(payload).body);
+          machine.timers.after(100 * this.random.next(), () => resolve({ result, detail: '' }));
         });
       });
     const log = createLogger('gateway', 'error', () => {});
     const connect = (hooks: Pick<ConnectOptions, 'onEvent'>) =>
       this.client(machine, GATEWAY, { ...hooks, visit: 'reading' });
-    new PushSender({ connect, vapid: VAPID, write: webMessage, deliver, machine, log });
+    new OutboxSender({
+      connect,
+      vapid: VAPID,
+      channels: { 'web-push': webPushChannel(webMessage, deliver) },
+      derive: () => new Uint8Array(32),
+      machine,
+      log,
+    });
   }
 
   /** Runs the cluster until the condition holds, or for at most `ms`. */

@@ -4,7 +4,7 @@
  * docs/reference/limits.md says whose quota the data counts against, and what frees that quota.
  */
 
-import { MAX_CONTACT_METHODS, Pushes } from '../../../src/chat/features/notifications/push';
+import { Contacts, MAX_CONTACT_METHODS } from '../../../src/chat/features/outbox/contact-methods';
 import { Locks, MAX_CLAIMS } from '../../../src/chat/features/programs/locks';
 import type { ChatMachine } from '../../../src/chat/machine';
 import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
@@ -125,7 +125,7 @@ export function beyondBounds(state: ChatMachine): readonly string[] {
   }
   check(
     'subscriptions',
-    state.table(Pushes).used,
+    state.table(Contacts).used,
     MAX_CONTACT_METHODS + MAX_CONTACT_METHODS_OF_ONE * state.admins.size,
   );
   return [...found];

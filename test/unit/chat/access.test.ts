@@ -20,8 +20,8 @@ import { FEATURES } from '../../../src/chat/api/features';
 import { answerQuery, problemIn, QUERIES as QUERY_KINDS, type QueryKind, queryOf } from '../../../src/chat/api/queries';
 import { Heartbeats } from '../../../src/chat/features/alerts/heartbeats';
 import { Files } from '../../../src/chat/features/files/uploads';
-import { MailService, setMailMethod, TransactionalMails } from '../../../src/chat/features/notifications/mail-state';
-import { PushSender } from '../../../src/chat/features/notifications/push';
+import { PushSender } from '../../../src/chat/features/outbox/contact-methods';
+import { MailService, setMailMethod, TransactionalMails } from '../../../src/chat/features/outbox/mail-state';
 import type { ChatMachine } from '../../../src/chat/machine';
 import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { AlertCards } from '../../../src/chat/state/alerts';
@@ -173,6 +173,8 @@ const COMMANDS = `
   send-mail          .      .      .      .      .      .      .      .      .      .      .      .
   mail-code          .      .      .      .      .      .      .      .      .      .      .      .
   mailed             .      .      .      .      .      .      .      .      .      .      .      .
+  report-attempt     .      .      .      .      .      .      .      .      .      .      .      .
+  offer-channel      .      .      .      .      .      .      .      .      .      .      .      .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
   announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
@@ -282,6 +284,7 @@ const QUERIES = `
   enabled-version    .      .      .      .      .      .      .      .      .      .      .      .
   export             .      .      .      .      .      .      .      .      .      .      .      .
   mails              .      .      .      .      .      .      .      .      .      .      .      .
+  outbox             .      .      .      .      .      .      .      .      .      .      .      .
   may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
   sign-on-health      .       .      .        .        .     .    .     .      .        .      .       .
   claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
@@ -632,6 +635,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'send-mail', problem: '' },
     { type: 'mail-code', id: 1, hash: hash.code },
     { type: 'mailed', id: 1, result: 'accepted', problem: '', ended: [] },
+    { type: 'report-attempt', channel: 'mail', id: 1, result: 'accepted', detail: '', sent: [], ended: [] },
+    { type: 'offer-channel', channel: 'mail', problem: '' },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
@@ -993,6 +998,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     }
     case 'push':
       return /endpoint|auth/.test(JSON.stringify(query()));
+    case 'outbox':
+      return runQuery({ type: kind, id: 1, after: 0, channels: [], inFlight: [] }).length > 0;
     case 'pushes':
     case 'mails':
     case 'active':

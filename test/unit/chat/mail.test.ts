@@ -1,8 +1,8 @@
 /** E-mail in the replicated state: which gateway sends it, and the addresses from single sign-on. */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { mailMethodOf, mailProblem } from '../../../src/chat/features/notifications/mail-state';
-import { presentSender } from '../../../src/chat/features/notifications/push';
+import { mailMethodOf } from '../../../src/chat/features/outbox/mail-state';
+import { mailProblem, senderOf } from '../../../src/chat/features/outbox/senders';
 import { ANONYMOUS_MS } from '../../../src/chat/state/people';
 import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
@@ -36,7 +36,7 @@ test.each([
     const world = withGateways();
     if (first !== undefined) world.does(FIRST, offer(first));
     world.does(SECOND, offer(second));
-    expect([presentSender(world.state), mailProblem(world.state)]).toEqual([sender, second]);
+    expect([senderOf(world.state, 'web-push'), mailProblem(world.state)]).toEqual([sender, second]);
   },
 );
 
@@ -47,7 +47,7 @@ test('the admins get one notice about a mail server that fails again and again',
 
 describe('an email address that single sign-on has verified', () => {
   const email = 'eve@example.org';
-  const addressOf = ({ state }: World, session: string) => mailMethodOf(state, keyFor(session))?.endpoint;
+  const addressOf = ({ state }: World, session: string) => mailMethodOf(state, keyFor(session))?.address;
 
   test("becomes the person's contact method, but is not added again after the person has removed it", () => {
     const world = withGateways();

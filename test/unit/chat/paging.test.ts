@@ -1,6 +1,6 @@
 /** Tests for the faults in paging that paging.property.long.test.ts has found. */
 
-import { Pushes } from '../../../src/chat/features/notifications/push';
+import { Contacts } from '../../../src/chat/features/outbox/contact-methods';
 import { HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { monitored, pass, report, urgencies } from './monitor';
@@ -21,7 +21,7 @@ const fire = (world: World, key: string, cardKey = key) => report(world, { key, 
 
 /** The indexes of the messages that wait to be pushed to Bob's phone. */
 function queued({ state }: World) {
-  const [phone] = state.table(Pushes).get(keyFor(BOB))?.subscriptions ?? [];
+  const [phone] = state.table(Contacts).get(keyFor(BOB))?.methods ?? [];
   return phone?.notifications.map(({ index }) => index);
 }
 

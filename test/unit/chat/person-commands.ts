@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import type { AnswerCommand, Command, Entry, Open } from '../../../src/chat/api/commands';
 import { auditedMessages } from '../../../src/chat/features/accounts/people';
-import { TransactionalMails } from '../../../src/chat/features/notifications/mail-state';
-import { Pushes } from '../../../src/chat/features/notifications/push';
+import { Contacts, channelOf, methodNumbered } from '../../../src/chat/features/outbox/contact-methods';
+import { TransactionalMails } from '../../../src/chat/features/outbox/mail-state';
 import { Locks } from '../../../src/chat/features/programs/locks';
 import { DELETERS, INVITERS } from '../../../src/chat/state/permissions';
 import { ROOM_OPTIONS } from '../../../src/chat/state/rooms';
@@ -276,13 +276,16 @@ export function programCommands(
 
 /** Replaces the relative positions and numbers in a random command with real ones from the state to which it will be applied. */
 export function fitted(state: ChatState, session: SessionId, command: Command): Command {
-  const numbers = [...state.table(Pushes).byKey.values()].flatMap((one) =>
-    one.subscriptions.map(({ number }) => number),
-  );
+  const numbers = [...state.table(Contacts).byKey.values()].flatMap((one) => one.methods.map(({ number }) => number));
   if (command.type === 'add-notification')
     return { ...command, position: state.position + command.position, to: numbers };
   if (command.type === 'pushed' || command.type === 'pushed-call')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
+  if (command.type === 'report-attempt') {
+    const { method } = methodNumbered(state, numbers[command.id] ?? 0) ?? {};
+    const sent = method?.notifications.slice(0, 1).map(({ position, time }) => ({ position, time })) ?? [];
+    return method ? { ...command, channel: channelOf(method), id: method.number, sent } : command;
+  }
   if (command.type === 'mail-code' || command.type === 'mailed') {
     const letters = state.table(TransactionalMails).find('status', 'waiting');
     return { ...command, id: [...letters.map((one) => one.id).sort(), ...numbers][command.id] ?? 0 };

@@ -3,7 +3,7 @@
  * people and rooms directly instead of through the state's indexes, so that a wrong index cannot hide a violation.
  */
 
-import { isMailMethod, Pushes } from '../../../src/chat/features/notifications/push';
+import { Contacts, rulesOf } from '../../../src/chat/features/outbox/contact-methods';
 import { Locks } from '../../../src/chat/features/programs/locks';
 import { isBot } from '../../../src/chat/state/people';
 import type { ChatState } from '../../../src/chat/state/state';
@@ -62,13 +62,13 @@ export function brokenPromises(state: ChatState): readonly string[] {
       if (fence > 0) once(`the fence ${fence}`);
     }
   }
-  for (const { person, subscriptions } of state.table(Pushes).byKey.values()) {
+  for (const { person, methods } of state.table(Contacts).byKey.values()) {
     const devices = state.credentialsOf(person).flatMap((row) => (state.isUsable(row) ? row.key : []));
     promise(
-      !subscriptions.some(isMailMethod) || state.people.get(person)?.state === 'active',
+      methods.every((one) => rulesOf(one).isOfDevice) || state.people.get(person)?.state === 'active',
       'a mailbox is of somebody present',
     );
-    for (const { number, device } of subscriptions.filter((one) => !isMailMethod(one)))
+    for (const { number, device } of methods.filter((one) => rulesOf(one).isOfDevice))
       promise(devices.includes(device), `subscription ${number} is of a device of its person`);
   }
   for (const { id, person, device } of state.sessions.values()) {

@@ -2,18 +2,18 @@
 
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import {
-  ACTIVE_MS,
+  type Contact,
   type ContactMethod,
-  MAX_NOTIFICATIONS_OF_ROOM,
-  Pushes,
+  Contacts,
   PushSender,
-  type Subscriber,
-  touchedSubscribers,
-} from '../../../src/chat/features/notifications/push';
+  touchedContacts,
+} from '../../../src/chat/features/outbox/contact-methods';
+import { MAX_NOTIFICATIONS_OF_ROOM } from '../../../src/chat/features/outbox/queue';
+import { ACTIVE_MS } from '../../../src/chat/features/outbox/web-push';
 import { NotificationTests } from '../../../src/chat/rules/notification-tests';
 import { DAY_MS, MAX_CONTACT_METHODS_OF_ONE, MINUTE_MS } from '../../../src/chat/values/limits';
-import { dueOf } from '../../../src/server/push/next-push';
-import { findNotifications } from '../../../src/server/push/recipients';
+import { dueOf } from '../../../src/server/outbox/due';
+import { findNotifications } from '../../../src/server/outbox/recipients';
 import { keyFor } from '../../support/people';
 import { pass } from './monitor';
 import { BOT, CAROL, GATEWAY, post, team } from './on-call';
@@ -39,9 +39,9 @@ function addDevice(world: World, session: string, addedBy = BOB): void {
   world.open(session, '', { code: code(session) });
 }
 
-const subscriberOf = ({ state }: World) => state.table(Pushes).get(keyFor(BOB)) as Subscriber;
-const laptopOf = (world: World) => subscriberOf(world).subscriptions[0] as ContactMethod;
-const endpoints = (world: World) => subscriberOf(world).subscriptions.map(({ endpoint }) => endpoint);
+const subscriberOf = ({ state }: World) => state.table(Contacts).get(keyFor(BOB)) as Contact;
+const laptopOf = (world: World) => subscriberOf(world).methods[0] as ContactMethod;
+const endpoints = (world: World) => subscriberOf(world).methods.map(({ address }) => address);
 /** The indexes of the messages in the queue of Bob's laptop. */
 const queued = (world: World) => laptopOf(world).notifications.map(({ index }) => index);
 const nextPush = (world: World, nowMs = world.timeMs) =>
@@ -156,7 +156,7 @@ describe('a notification', () => {
     expect(nextPush(world)?.type).toBe('later');
     world.timeMs += 1;
     setActive(world, BOB);
-    expect(nextPush(world)).toMatchObject({ type: 'ended', notifications: [{ why: 'quietly' }] });
+    expect(nextPush(world)).toMatchObject({ type: 'withdraw', notifications: [{ why: 'quietly' }] });
   });
 
   test.each([
@@ -168,7 +168,7 @@ describe('a notification', () => {
     report(world, 'done', { shown: mention(world).position });
     world.does(reader, { type: 'read', room: 'lobby', index: 1 });
     setActive(world, reader);
-    expect(nextPush(world)).toMatchObject({ type: 'ended', notifications: [{ why }] });
+    expect(nextPush(world)).toMatchObject({ type: 'withdraw', notifications: [{ why }] });
   });
 
   test('stays held back while its recipient is active, even if they put another device away', () => {
@@ -194,16 +194,16 @@ describe('a notification', () => {
       world.apply({ type: 'resolved', group: world.group(from, one), messages, erasedAt: 0, resolved: [] });
     resolved(BOB, { type: 'later', room: 'den', index: 1, at: world.timeMs + MINUTE_MS, on: true });
     pass(world, 2 * MINUTE_MS);
-    expect(nextPush(world)).toMatchObject({ type: 'message', notification: { isReminder: true } });
+    expect(nextPush(world)).toMatchObject({ type: 'announce', notifications: [{ isReminder: true }] });
     resolved(session, command);
-    expect(nextPush(world)).toMatchObject({ type: 'ended', notifications: [{ why: 'quietly' }] });
+    expect(nextPush(world)).toMatchObject({ type: 'withdraw', notifications: [{ why: 'quietly' }] });
   });
 });
 
 test('an activity report from a person who has no contact method is ignored', () => {
   const world = subscribed();
   setActive(world, CAROL);
-  expect(world.state.table(Pushes).has(keyFor(CAROL))).toBe(false);
+  expect(world.state.table(Contacts).has(keyFor(CAROL))).toBe(false);
 });
 
 describe('after failed pushes,', () => {
@@ -239,7 +239,7 @@ describe('after failed pushes,', () => {
     world.timeMs += 2 * DAY_MS;
     mention(world);
     failTimes(world, 1);
-    expect(nextPush(world, world.timeMs - DAY_MS)?.type).toBe('message');
+    expect(nextPush(world, world.timeMs - DAY_MS)?.type).toBe('announce');
   });
 
   test('a test notification is not retried, and the other notifications are', () => {
@@ -267,7 +267,7 @@ describe('a page', () => {
     const world = subscribed();
     post(world, ALICE, { ...PAGE, text: '@bob @carol wake up' });
     world.does(CAROL, { type: 'acknowledge', room: 'lobby', index: 1 });
-    expect(touchedSubscribers(world.state)).toEqual([keyFor(BOB)]);
+    expect(touchedContacts(world.state)).toEqual([keyFor(BOB)]);
   });
 });
 
@@ -292,7 +292,7 @@ describe('a test notification', () => {
     const world = subscribed();
     world.does(BOB, subscribing('irc'), { type: 'test-notifications' });
     const { position: shown = 0 } = laptopOf(world).notifications[0] ?? {};
-    for (const { number: subscription } of subscriberOf(world).subscriptions)
+    for (const { number: subscription } of subscriberOf(world).methods)
       world.does(GATEWAY, { type: 'pushed', subscription, result: 'done', shown, ended: [] });
     expect(statuses(world)).toEqual(['accepted', 'accepted']);
     expect(laptopOf(world).notifications).toMatchObject([{ isShown: true }]);

@@ -1,12 +1,8 @@
 /** Web Push in the replicated state: which gateway sends, and how subscriptions are limited and deleted. */
 
 import { type Command, GroupCommand } from '../../../src/chat/api/commands';
-import {
-  MAX_CONTACT_METHODS,
-  MAX_NOTIFICATIONS,
-  MAX_NOTIFICATIONS_OF_ROOM,
-  Pushes,
-} from '../../../src/chat/features/notifications/push';
+import { Contacts, MAX_CONTACT_METHODS, MAX_NOTIFICATIONS } from '../../../src/chat/features/outbox/contact-methods';
+import { MAX_NOTIFICATIONS_OF_ROOM } from '../../../src/chat/features/outbox/queue';
 import { FIRST_LIMITS, MAX_CONTACT_METHODS_OF_ONE } from '../../../src/chat/values/limits';
 import { seededRandom } from '../../../src/lib/prng';
 import { beyondBounds } from '../../support/greedy/bounds';
@@ -31,8 +27,8 @@ function withSender(): World {
 }
 
 const contactMethodsOf = ({ state }: World, session: string) =>
-  state.table(Pushes).get(keyFor(session))?.subscriptions ?? [];
-const endpoints = (world: World, session = BOB) => contactMethodsOf(world, session).map(({ endpoint }) => endpoint);
+  state.table(Contacts).get(keyFor(session))?.methods ?? [];
+const endpoints = (world: World, session = BOB) => contactMethodsOf(world, session).map(({ address }) => address);
 
 describe('the gateway that sends push notifications', () => {
   test('connects to a closed cluster with its key, but gets no account and cannot join rooms', () => {
@@ -58,7 +54,7 @@ describe('the gateway that sends push notifications', () => {
     world.governedBy(ALICE, { gatewayKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
     expect(verdicts(world.does(GATEWAY, SEND))).toEqual(['not-allowed']);
     world.does(OTHER_GATEWAY, { ...SEND, vapid: 'another' });
-    expect([world.state.table(Pushes).used, verdicts(world.does(BOB, subscribing('one')))]).toEqual([
+    expect([world.state.table(Contacts).used, verdicts(world.does(BOB, subscribing('one')))]).toEqual([
       0,
       ['not-allowed'],
     ]);
@@ -94,7 +90,10 @@ describe('a push subscription', () => {
       world.open(PHONE, '', { code: code('phone'), device: 'phone' });
       world.does(PHONE, subscribing('phone'));
       world.does(by, command);
-      expect([endpoints(world), restored(world.state).table(Pushes).used]).toEqual([left.map(endpointOf), left.length]);
+      expect([endpoints(world), restored(world.state).table(Contacts).used]).toEqual([
+        left.map(endpointOf),
+        left.length,
+      ]);
     },
   );
 
@@ -142,5 +141,5 @@ test('a flood of push subscriptions and notifications keeps the state bounded, a
   const copy = restored(world.state);
   expect(contactMethodsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
   expect([beyondBounds(world.state), fullDigest(copy)]).toEqual([[], fullDigest(world.state)]);
-  expect([...copy.table(Pushes).byKey]).toEqual([...world.state.table(Pushes).byKey]);
+  expect([...copy.table(Contacts).byKey]).toEqual([...world.state.table(Contacts).byKey]);
 });

@@ -13,8 +13,8 @@ import {
   toGroupCommands,
 } from '../../../src/chat/api/commands';
 import { Pins } from '../../../src/chat/features/messages/pins';
-import { Pushes, PushSender } from '../../../src/chat/features/notifications/push';
 import { ConversationMarkers, ReadMarkers } from '../../../src/chat/features/notifications/read-markers';
+import { Contacts, PushSender } from '../../../src/chat/features/outbox/contact-methods';
 import { UsedKeys } from '../../../src/chat/features/programs/exactly-once';
 import { Locks } from '../../../src/chat/features/programs/locks';
 import { Settings } from '../../../src/chat/features/settings/settings';
@@ -461,7 +461,7 @@ export function everything(state: ChatMachine) {
     settings: state.table(Settings).rows(),
     ownBudgets: state.table(OwnBudgets).rows(),
     pins: state.table(Pins).rows(),
-    pushes: [state.table(PushSender).of(), state.table(Pushes).used, ...state.table(Pushes).byKey.values()],
+    pushes: [state.table(PushSender).of(), state.table(Contacts).used, ...state.table(Contacts).byKey.values()],
     ...lookedUp(state),
   };
 }

@@ -3,6 +3,7 @@
 import fc from 'fast-check';
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { hashOfCode } from '../../../src/chat/values/codes';
+import { CHANNEL_NAMES } from '../../../src/chat/values/outbox';
 
 export const VAPID = 'V'.repeat(87);
 
@@ -38,6 +39,20 @@ export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),
   fc.record({ type: fc.constant('send-mail' as const), problem: fc.constantFrom('', 'down') }),
+  fc.record({
+    type: fc.constant('offer-channel' as const),
+    channel: fc.constantFrom(...CHANNEL_NAMES),
+    problem: fc.constantFrom('', 'down'),
+  }),
+  fc.record({
+    type: fc.constant('report-attempt' as const),
+    channel: fc.constantFrom(...CHANNEL_NAMES),
+    id: fc.nat(2),
+    result: fc.constantFrom('accepted', 'accepted', 'retry', 'rejected', 'ended', 'unavailable', 'skipped'),
+    detail: fc.constantFrom('', 'down'),
+    sent: fc.constant([]),
+    ended: fc.constant([]),
+  }),
   fc.constant<Command>({ type: 'mail-code', id: 0, hash: hashOfCode('mailed') }),
   fc.record({
     type: fc.constant('mailed' as const),

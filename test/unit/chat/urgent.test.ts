@@ -1,13 +1,13 @@
 /** Tests urgent messages in the replicated state: who is paged when, what acknowledges them, and whom their sender cannot reach. */
 
 import { type Command, toGroupCommands } from '../../../src/chat/api/commands';
-import { type ContactMethod, Pushes, type Subscriber } from '../../../src/chat/features/notifications/push';
+import { type Contact, type ContactMethod, Contacts } from '../../../src/chat/features/outbox/contact-methods';
 import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { DAY_MS, HOUR_MS, MAX_PAGED, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { storedDetails } from '../../../src/chat/values/notified';
 import type { UrgencyDetails } from '../../../src/chat/values/urgency';
-import { dueOf } from '../../../src/server/push/next-push';
-import { findNotifications } from '../../../src/server/push/recipients';
+import { dueOf } from '../../../src/server/outbox/due';
+import { findNotifications } from '../../../src/server/outbox/recipients';
 import { keyFor } from '../../support/people';
 import { fullDigest } from './full-digest';
 import { BOT, CAROL, DAVE, GATEWAY, GUEST, nicksOf, post, setFallback, setGroup, team } from './on-call';
@@ -288,8 +288,8 @@ const MUTE: Command = { type: 'level', room: 'lobby', level: 'muted' };
 const OPT_OUT: Command = { type: 'allow-urgent', on: false };
 
 describe('the push notification for a page', () => {
-  const subscriberOf = ({ state }: World) => state.table(Pushes).get(keyFor(BOB)) as Subscriber;
-  const phoneOf = (world: World) => subscriberOf(world).subscriptions[0] as ContactMethod;
+  const subscriberOf = ({ state }: World) => state.table(Contacts).get(keyFor(BOB)) as Contact;
+  const phoneOf = (world: World) => subscriberOf(world).methods[0] as ContactMethod;
   const nextPush = (world: World) => dueOf(world.state, subscriberOf(world), phoneOf(world), world.timeMs);
   const report = (world: World, result: 'done' | 'failed') => {
     const { number: subscription, notifications } = phoneOf(world);
@@ -297,12 +297,12 @@ describe('the push notification for a page', () => {
   };
 
   test.each<[readonly Command[], string]>([
-    [[PAUSE], 'message'],
-    [[QUIET], 'message'],
-    [[MUTE], 'message'],
-    [[OPT_OUT], 'message'],
+    [[PAUSE], 'announce'],
+    [[QUIET], 'announce'],
+    [[MUTE], 'announce'],
+    [[OPT_OUT], 'announce'],
     [[OPT_OUT, PAUSE], 'paused'],
-    [[OPT_OUT, MUTE], 'ended'],
+    [[OPT_OUT, MUTE], 'withdraw'],
   ])(
     'is sent despite a pause, quiet hours or a muted room, unless the recipient has also opted out of urgent messages (settings: %j, state: %s)',
     (settings, type) => {
@@ -325,10 +325,10 @@ describe('the push notification for a page', () => {
     });
     expect(nextPush(world)).toBeUndefined();
     passMinutes(world, 1);
-    expect(nextPush(world)).toMatchObject({ type: 'message', notification: { time: 5 * MINUTE_MS } });
+    expect(nextPush(world)).toMatchObject({ type: 'announce', notifications: [{ time: 5 * MINUTE_MS }] });
     report(world, 'done');
     world.does(DAVE, ACKNOWLEDGE);
-    expect(nextPush(world)).toMatchObject({ type: 'ended', notifications: [{ why: 'other' }] });
+    expect(nextPush(world)).toMatchObject({ type: 'withdraw', notifications: [{ why: 'other' }] });
   });
 
   test.each<[string, string, Command]>([
@@ -338,7 +338,7 @@ describe('the push notification for a page', () => {
     const world = withPhone();
     const { events } = post(world, ALICE, urgent('@oncall'));
     world.does(session, command);
-    expect(nextPush(world)).toMatchObject({ type: 'ended', notifications: [{ why: 'quietly' }] });
+    expect(nextPush(world)).toMatchObject({ type: 'withdraw', notifications: [{ why: 'quietly' }] });
     expect(findNotifications(world.state, { events, through: world.state.position }).notifications).toEqual([]);
   });
 
@@ -367,7 +367,7 @@ describe('the push notification for a page', () => {
       world.does(GATEWAY, { type: 'add-notification', ...ordinary, index: 1 + at, position: position + at });
     expect(phoneOf(world).notifications[0]?.index).toBe(1);
     passMinutes(world, 5);
-    expect(nextPush(world)).toMatchObject({ type: 'message', notification: { index: 1 } });
+    expect(nextPush(world)).toMatchObject({ type: 'announce', notifications: [{ index: 1 }] });
   });
 
   test('is sent at once, although the contact method is backing off after an earlier push has failed', () => {
@@ -378,7 +378,7 @@ describe('the push notification for a page', () => {
     for (let failures = 0; failures < 12; failures += 1) report(world, 'failed');
     expect(nextPush(world)).toEqual({ type: 'later', afterMs: 10 * MINUTE_MS });
     post(world, ALICE, urgent('@oncall'));
-    expect(nextPush(world)).toMatchObject({ type: 'message', notification: { index: 2 } });
+    expect(nextPush(world)).toMatchObject({ type: 'announce', notifications: [{ index: 2 }] });
   });
 });
 

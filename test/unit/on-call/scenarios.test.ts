@@ -25,13 +25,13 @@
  */
 import { join } from 'node:path';
 import type { Command } from '../../../src/chat/api/commands';
-import { Pushes } from '../../../src/chat/features/notifications/push';
+import { Contacts } from '../../../src/chat/features/outbox/contact-methods';
 import { MAX_ALERTS_IN_REPORT, SEVERITIES } from '../../../src/chat/values/alerts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { storedDetails } from '../../../src/chat/values/notified';
 import { formatUrgency } from '../../../src/chat/values/urgency';
-import { dueOf, escalationIn } from '../../../src/server/push/next-push';
-import { asPage } from '../../../src/server/push/pages';
+import { dueOf } from '../../../src/server/outbox/due';
+import { asPage } from '../../../src/server/outbox/pages';
 import { withEdits } from '../../../src/store/history/target-index';
 import { testScenarios } from '../../support/scenario-files';
 import { alert, cardsOf, HOOK, monitored, START_MS } from '../chat/monitor';
@@ -158,24 +158,23 @@ class Story {
       if (person) this.note(`${person.nick} is told: ${text}`);
     }
     this.seenEvents = world.history.length;
-    for (const key of world.state.table(Pushes).byKey.keys()) while (this.push(key));
+    for (const key of world.state.table(Contacts).byKey.keys()) while (this.push(key));
   }
 
   /** Sends a person's next notification, if one is due. */
   private push(person: string): boolean {
     const { world } = this;
-    const subscriber = world.state.table(Pushes).get(person);
-    const [method] = subscriber?.subscriptions ?? [];
+    const subscriber = world.state.table(Contacts).get(person);
+    const [method] = subscriber?.methods ?? [];
     const due = subscriber && method && dueOf(world.state, subscriber, method, world.timeMs + world.jumpMs);
-    if (!method || (due?.type !== 'message' && due?.type !== 'ended')) return false;
+    if (!method || (due?.type !== 'announce' && due?.type !== 'withdraw')) return false;
     const report = { subscription: method.number, result: 'done', shown: 0, ended: [] } as const;
-    if (due.type === 'ended') {
+    if (due.type === 'withdraw') {
       world.does(GATEWAY, { type: 'pushed', ...report, ended: due.notifications.map(({ position }) => position) });
       return true;
     }
-    const { room, index, position, time } = due.notification;
-    if (escalationIn(world.state, person, due.notification))
-      this.ring(world.state.people.get(person)!.nick, room, index);
+    const { room, index, position, time } = due.notifications[0]!;
+    if (due.kind === 'page') this.ring(world.state.people.get(person)!.nick, room, index);
     world.does(GATEWAY, { type: 'pushed-call', ...report, shown: position, time });
     return true;
   }

@@ -11,12 +11,14 @@ import {
   MINUTE_MS,
   TESTS_PER_HOUR,
 } from '../../../src/chat/values/limits';
-import { type MailMessage, mailMessage } from '../../../src/gateway/push/mail-message';
-import { MAX_MAILS_IN_FLIGHT, type MailsAnswer, type PushesAnswer } from '../../../src/protocol/wire/pushes';
+import { CHANNELS } from '../../../src/chat/values/outbox';
+import { type MailMessage, mailMessage } from '../../../src/gateway/channels/mail/mail-message';
+import { type MailsAnswer, type PushesAnswer, upgradeAnswer } from '../../../src/protocol/wire/outbox-of-0.5';
 import { personKey } from '../../support/people';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
+const MAX_MAILS_IN_FLIGHT = CHANNELS.mail.maxInFlight;
 const ANN = 1;
 const BOB = 2;
 const BOBS_PHONE = 3;
@@ -126,13 +128,15 @@ class Story {
   mails(outcome: CommandOf<'mailed'>['result'] = 'accepted'): readonly MailMessage[] {
     const written: MailMessage[] = [];
     for (;;) {
-      const { notifications, mails } = this.poll();
+      const answer = this.poll();
+      const { notifications, mails } = answer;
       for (const one of notifications) this.does(GATEWAY, { type: 'add-notification', ...one });
       for (const mail of mails) {
         const { id, ended, kind } = mail;
         if (kind === 'confirmation' || kind === 'invitation')
           this.does(GATEWAY, { type: 'mail-code', id, hash: hashOfCode(codeOf(id)) });
-        const message = mailMessage(mail, 'https://chat.example/#key=k', codeOf(id));
+        const due = upgradeAnswer(answer).due.find((one) => one.id === id)!;
+        const message = mailMessage({ ...due, code: codeOf(id) }, 'https://chat.example/#key=k');
         if (message) written.push(message);
         const problem = message && outcome !== 'accepted' ? 'no such user' : '';
         this.does(GATEWAY, { type: 'mailed', id, ended, result: message ? outcome : 'skipped', problem });
@@ -429,7 +433,9 @@ describe('the list of delivery problems for admins', () => {
 
   test("includes a gateway's failure to send mail until a later mail is accepted, and does not blame the recipient's address", () => {
     const story = onCall(Story.withMailMethod()).does(ANN, urgent('@oncall'));
-    story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' }).mails('unreachable');
+    story.mails('unreachable');
+    expect(story.problems()).toEqual(['the latest mail was not sent: no such user']);
+    story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' });
     expect(story.problems()).toEqual(['the latest mail was not sent: no']);
     story.passMinutes(0.1).mails();
     expect(story.problems()).toEqual([]);

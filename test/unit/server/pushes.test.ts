@@ -1,10 +1,10 @@
 /** Tests which push notifications a server hands to the gateway, when it does so, and when they are dismissed. */
 
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
-import { ACTIVE_MS } from '../../../src/chat/features/notifications/push';
+import { ACTIVE_MS } from '../../../src/chat/features/outbox/web-push';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
-import type { PushesAnswer } from '../../../src/protocol/wire/pushes';
-import { PushRequests } from '../../../src/server/push/push-requests';
+import type { PushesAnswer } from '../../../src/protocol/wire/outbox-of-0.5';
+import { OutboxRequests } from '../../../src/server/outbox/outbox-requests';
 import { personKey } from '../../support/people';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
@@ -181,12 +181,12 @@ describe('access control for push notifications', () => {
     story.pushes();
     for (const notification of story.does(ANN, say('@bob', 'den')).sendQuery().notifications)
       story.does(GATEWAY, { type: 'add-notification', ...notification });
-    const answer = jest.spyOn(PushRequests.prototype, 'answer');
+    const answer = jest.spyOn(OutboxRequests.prototype, 'answer');
     expect(story.sendQuery().pushes).toHaveLength(1);
     const { contexts, calls } = answer.mock;
     answer.mockRestore();
     story.does(who, command);
-    expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
+    expect(calls.map((read) => (contexts[0] as OutboxRequests).answer(...read).answer.due)).toEqual([[]]);
   });
 
   test('a gateway cannot obtain a private message by forging a notification', () => {
@@ -302,8 +302,11 @@ test('a reminder for a message that the server cannot read from disk is pushed, 
   const story = new Story().does(ANN, say('important'));
   const at = 1_700_000_000_000 + story.server.nowMs + 90_000;
   story.does(BOB, { type: 'later', room: 'lobby', index: 1, at, on: true }).pass(110_000);
-  const { read } = PushRequests.prototype;
-  const damaged = jest.spyOn(PushRequests.prototype, 'read').mockImplementation(function* (this: PushRequests, ...all) {
+  const { read } = OutboxRequests.prototype;
+  const damaged = jest.spyOn(OutboxRequests.prototype, 'read').mockImplementation(function* (
+    this: OutboxRequests,
+    ...all
+  ) {
     return { ...(yield* read.apply(this, all)), messages: new Map() };
   });
   const pushes = story.pushes();

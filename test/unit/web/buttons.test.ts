@@ -105,10 +105,17 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ 'resolve-alert': ON_CARD, 'acknowledge-alerts': ON_CARD, snooze: ON_CARD },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(
-    ['vouch', 'claim-checks', 'report-check', 'send-mail', 'mailed', 'mail-code', 'pushed-call'].map((type) => [
-      type,
-      'only gateways send it',
-    ]),
+    [
+      'vouch',
+      'claim-checks',
+      'report-check',
+      'send-mail',
+      'mailed',
+      'mail-code',
+      'pushed-call',
+      'report-attempt',
+      'offer-channel',
+    ].map((type) => [type, 'only gateways send it']),
   ),
   'report-refusal': 'only gateways send it',
   'accept-issuer': 'whoever changes the configuration sends it with synod people same-as',

@@ -46,7 +46,7 @@ import { explain, type Refusal, refuse } from '../../values/refusals';
 import { DeviceLinks, dropLinkedAddress, isLinkEnded, recordAddressSource } from '../credentials/device-links';
 import { cancelLinksOf, endJoinLinks } from '../credentials/revocation';
 import { addDevice, hasProvider, issue, refuseNewKey } from '../credentials/sign-in';
-import { onVerified } from '../notifications/mail-state';
+import { onVerified } from '../outbox/mail-state';
 import { Profiles, updateProfile } from '../profiles/profiles';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { announceOwnerGone, changeRole, lockOut, refuseLastAdmin } from './people';

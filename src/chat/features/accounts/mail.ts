@@ -2,24 +2,21 @@
  * The commands about e-mail (ADR 82). A transactional mail carries a secret code, which either confirms an address or is an
  * invitation. Only the code's hash enters the log:
  *
- *   set-mailbox or invite-by-mail ──▶ the gateway derives the code ──▶ mail-code (its hash) ──▶ SMTP ──▶ mailed
+ *   set-mailbox or invite-by-mail ──▶ the gateway derives the code ──▶ mail-code (its hash) ──▶ SMTP ──▶ report-attempt
  */
 
 import { sha256 } from '#crypto';
-import { count, flag, listOf, optional, text, textTo, withDefault } from '../../../lib/schema';
-import type { Application, Request } from '../../rules/application';
+import { count, flag, optional, text, textTo, withDefault } from '../../../lib/schema';
+import type { Request } from '../../rules/application';
 import { command, feature, gatewayCommand, query, type Result } from '../../rules/feature';
 import { EmailAddress } from '../../rules/identity-state';
-import { tell, tellAdmins } from '../../rules/notices';
-import { isTest, recordTest } from '../../rules/notification-tests';
 import { refuseCode } from '../../rules/preconditions';
 import { Credentials } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import { hashOfCode } from '../../values/codes';
 import { Name } from '../../values/ids';
-import { HOUR_MS, MAILS_OF_ADMIN, MAILS_OF_ALL, MAILS_OF_MEMBER } from '../../values/limits';
-import { MAIL_ADDRESS, Problem } from '../../values/mail';
-import { NOTICE_SENDER_NICK } from '../../values/names';
+import { MAILS_OF_ADMIN, MAILS_OF_ALL, MAILS_OF_MEMBER } from '../../values/limits';
+import { MAIL_ADDRESS } from '../../values/mail';
 import { refuse } from '../../values/refusals';
 import { sendMailNotice } from '../credentials/sign-in';
 import {
@@ -27,21 +24,16 @@ import {
   endConfirmation,
   eraseInviteeAddresses,
   isCurrent,
-  MailResult,
   MailService,
   MailSettings,
   mailMethodOf,
-  presentMailer,
   setMailMethod,
-  type TransactionalMail,
   TransactionalMails,
-} from '../notifications/mail-state';
-import { MAX_NOTIFICATIONS, Pushes, PushSender, presentSender, recordPush } from '../notifications/push';
+} from '../outbox/mail-state';
+import { mailed, sendMail } from '../outbox/reports-of-0.5';
+import { senderOf } from '../outbox/senders';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { inviteAs } from './invitations';
-
-/** The admins are told of a failing mail server at most once in this time. */
-const TELL_AGAIN_MS = 12 * HOUR_MS;
 
 // ---- For people ---------------------------------------------------------------------------------------------------
 
@@ -53,7 +45,7 @@ function refuseTransactionalMail({ state, person, actor }: Request, address: str
   const mails = state.table(TransactionalMails);
   const isAdmin = state.actsAsAdmin(actor);
   if (!MAIL_ADDRESS.test(address)) return refuse('bad-email');
-  if (presentMailer(state) === '') return refuse('no-mailer');
+  if (senderOf(state, 'mail') === '') return refuse('no-mailer');
   const own = isAdmin ? MAILS_OF_ADMIN : MAILS_OF_MEMBER;
   if (mails.count('by', person.key) >= own) return refuse('too-many-letters', own);
   return mails.size < (isAdmin ? MAILS_OF_ALL : MAILS_OF_ALL / 2) ? undefined : refuse('too-many-letters-in-all');
@@ -75,7 +67,7 @@ function addTransactionalMail(
 
 function changeAddress({ application, state, person: { key }, credential }: Request, address: string): undefined {
   endConfirmation(state, key);
-  if (address === (mailMethodOf(state, key)?.endpoint ?? '')) return;
+  if (address === (mailMethodOf(state, key)?.address ?? '')) return;
   setMailMethod(state, key, address, credential.id);
   sendMailNotice(application, credential, address === '' ? 'removed' : 'set');
 }
@@ -87,7 +79,7 @@ function refuseMailMethod(person: Person): Result {
 const setAddress = command('set-mailbox', { email: EmailAddress }, (request, { email }): Result => {
   const { state, person } = request;
   const isVerified = email.toLowerCase() === state.table(MailSettings).of(person.key).verified;
-  const isKnown = email === '' || isVerified || email === mailMethodOf(state, person.key)?.endpoint;
+  const isKnown = email === '' || isVerified || email === mailMethodOf(state, person.key)?.address;
   const refusal = refuseMailMethod(person) ?? (isKnown ? undefined : refuseTransactionalMail(request, email));
   if (refusal) return refusal;
   if (isKnown) return changeAddress(request, email);
@@ -146,29 +138,12 @@ const enabledVersion = query('enabled-version', {
   format: () => [],
 });
 
-/**
- * A gateway reports that it has a mail server, and whether that server works. The gateway takes over sending notifications if the gateway
- * that sends them now has no mail server, or if that gateway's mail server fails while the reporting gateway's works.
- */
-const sendMail = gatewayCommand('send-mail', { problem: Problem }, (application, { problem }, session): Result => {
-  const { state, monotonicTime: now } = application;
-  const service = state.table(MailService);
-  const mailer = presentMailer(state);
-  const mayTakeOver = mailer === '' || (problem === '' && service.of().problem !== '');
-  if (presentSender(state) === '' || (mailer !== session && !mayTakeOver)) return refuse('not-push-sender');
-  state.table(PushSender).merge({ session });
-  service.merge({ session, problem });
-  if (problem === '' || now < service.of().tellAgainAt) return;
-  service.merge({ tellAgainAt: now + TELL_AGAIN_MS });
-  tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
-});
-
 /** Records the hash of the code in a transactional mail, before the gateway sends the mail. */
 const mailCode = gatewayCommand(
   'mail-code',
   { id: count, hash: textTo(32) },
   ({ state, monotonicTime }, { id, hash }, session): Result => {
-    if (presentMailer(state) !== session) return refuse('not-push-sender');
+    if (senderOf(state, 'mail') !== session) return refuse('not-push-sender');
     const mail = state.table(TransactionalMails).get(String(id));
     if (mail?.status !== 'waiting' || !isCurrent(state, mail, monotonicTime)) return refuse('unusable-code');
     if (mail.invitation === 0) return state.table(TransactionalMails).put({ ...mail, hash });
@@ -176,48 +151,6 @@ const mailCode = gatewayCommand(
     return refuseCode(state, hash) ?? state.table(Credentials).merge({ id: mail.invitation, hash });
   },
 );
-
-/**
- * A gateway reports the result of sending a mail. `id` identifies the contact method or the transactional mail. `ended`
- * lists the notifications that the mail included, by the log positions of their messages. If the mail was a page for an
- * urgent message, `time` identifies the step of the escalation.
- */
-const mailed = gatewayCommand(
-  'mailed',
-  { id: count, result: MailResult, problem: Problem, ended: listOf(count, MAX_NOTIFICATIONS), time: optional(count) },
-  (application, { id, result, problem, ended, time }, session): Result => {
-    const { state } = application;
-    if (presentMailer(state) !== session) return refuse('not-push-sender');
-    const wasAnswered = result !== 'skipped' && result !== 'unreachable';
-    if (wasAnswered) state.table(MailService).merge({ refusal: problem });
-    const mail = state.table(TransactionalMails).get(String(id));
-    if (mail?.status === 'waiting') endTransactionalMail(application, mail, result === 'accepted', problem);
-    const { person } = state.table(Pushes).first('subscription', id) ?? {};
-    if (!person) return;
-    if (wasAnswered) state.table(MailSettings).merge({ person, refusal: problem });
-    const test = mailMethodOf(state, person)?.notifications.find((one) => isTest(state, person, one));
-    const isOfTest = test !== undefined && ended.includes(test.position);
-    if (isOfTest) recordTest(application, person, id, result === 'skipped' ? 'its notice was deleted' : problem);
-    const isRetried = !isOfTest && (result === 'deferred' || result === 'unreachable');
-    const report = { subscription: id, result: isRetried ? 'failed' : 'done', shown: 0, ended, time } as const;
-    recordPush(application, report, result === 'accepted');
-  },
-);
-
-function endTransactionalMail(
-  application: Application,
-  mail: TransactionalMail,
-  isAccepted: boolean,
-  problem: string,
-): void {
-  const { state } = application;
-  state.table(TransactionalMails).put({ ...mail, status: isAccepted ? 'accepted' : 'failed', problem });
-  state.editPerson(mail.by);
-  if (problem === '') return;
-  const invitee = state.table(Credentials).get(String(mail.invitation))?.owner;
-  const what = invitee ? `invitation for ${state.nickOf(invitee)}` : 'code for your e-mail address';
-  tell(application, mail.by, `The ${what} was not sent: \`${problem}\``, NOTICE_SENDER_NICK);
-}
 
 export const accountMail = feature({
   commands: [setAddress, confirm, mailUnread, mailTexts, inviteByMail, sendMail, mailCode, mailed],

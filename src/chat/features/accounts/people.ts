@@ -54,7 +54,7 @@ import { Grants, recordGrant } from '../credentials/grants';
 import { isWayIn } from '../credentials/passkeys';
 import { cancelLinksOf, endJoinLinks, revoke } from '../credentials/revocation';
 import { issue, renewDeviceAllowance } from '../credentials/sign-in';
-import { forgetMailSettings } from '../notifications/mail-state';
+import { forgetMailSettings } from '../outbox/mail-state';
 import { endClaimsOf } from '../programs/locks';
 import { type AdminResult, adminCommand, reason } from '../rooms/moderation';
 import { GuestEndDates } from './guest-end-dates';

@@ -32,7 +32,7 @@ import {
   withDescendants,
 } from '../credentials/revocation';
 import { labelOf } from '../credentials/sign-in';
-import { mailMethodOf } from '../notifications/mail-state';
+import { mailMethodOf } from '../outbox/mail-state';
 import { Settings } from '../settings/settings';
 
 const AUTHOR = withoutCommand(NOTICE_SENDER_NICK);

@@ -22,9 +22,9 @@ import { HOUR_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { shorten } from '../../values/text';
 import { Pins } from '../messages/pins';
-import { movePages } from '../notifications/push';
 import { review } from '../on-call/escalation';
 import { moveEscalation } from '../on-call/urgent';
+import { movePages } from '../outbox/queue';
 import { DELETED_CONTENT, EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
 import { HEARTBEAT_KEY } from './heartbeats';
 

@@ -16,7 +16,7 @@ import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
 import { explain, refuse } from '../../values/refusals';
-import { forgetMailSettings, MailSettings, mailMethodOf } from '../notifications/mail-state';
+import { forgetMailSettings, MailSettings, mailMethodOf } from '../outbox/mail-state';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
 import { Grants, grantsOf, traceTheft } from './grants';
 import { isLastWayIn } from './passkeys';

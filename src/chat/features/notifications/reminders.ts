@@ -18,8 +18,8 @@ import { PersonKey } from '../../values/ids';
 import { DAY_MS } from '../../values/limits';
 import { roomLabel } from '../../values/names';
 import { refuse } from '../../values/refusals';
+import { queueReminder } from '../outbox/queue';
 import { settleChecked } from './inbox';
-import { pushReminder } from './push';
 
 export const MAX_REMINDERS = 100;
 /** How many reminders one sweep fires. The next sweep then follows at once. */
@@ -94,7 +94,7 @@ function fireReminders(application: Application): void {
   for (const reminder of waiting.slice(0, MAX_FIRED)) {
     const { person, room, index, position, at } = reminder;
     state.table(Reminders).put({ ...reminder, isDue: true });
-    pushReminder(state, person, { room, index, position, time: at });
+    queueReminder(state, person, { room, index, position, time: at });
   }
   if (waiting.length > MAX_FIRED) application.cleanUp = 'partial';
 }

@@ -17,20 +17,18 @@ import { HOUR_MS, TESTS_PER_HOUR } from '../../values/limits';
 import { Delivery, formatDelivery } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
+import { type ContactMethod, Contacts, contactMethodsOf, rulesOf } from '../outbox/contact-methods';
 import {
   confirmationOf,
-  contactMethodProblem,
   isCurrent,
   MailService,
   MailSettings,
   mailMethodOf,
-  mailProblem,
-  NO_MAILER,
-  presentMailer,
   type TransactionalMail,
   TransactionalMails,
-} from '../notifications/mail-state';
-import { type ContactMethod, isMailMethod, Pushes, presentSender, pushUrgent } from '../notifications/push';
+} from '../outbox/mail-state';
+import { queuePage } from '../outbox/queue';
+import { contactMethodProblem, mailProblem, NO_MAILER, senderOf } from '../outbox/senders';
 import { coverageGaps, hasOpenClient } from './coverage';
 import { obstacleTo } from './unreachable';
 
@@ -38,30 +36,31 @@ import { obstacleTo } from './unreachable';
 const MAX_LISTED = 50;
 
 /**
- * The label of a contact method. E-mail is labelled only "e-mail", because the label goes into a notice that remains
+ * The label of a contact method. It never has the address, because the label goes into a notice that remains
  * after the address is deleted.
  */
 function nameOf(state: ChatState, method: ContactMethod): string {
-  return isMailMethod(method) ? 'e-mail' : (state.credentialWithKey(method.device)?.name ?? '');
+  const { isOfDevice, title } = rulesOf(method);
+  return isOfDevice ? (state.credentialWithKey(method.device)?.name ?? '') : title;
 }
 
 const test = command('test-notifications', {}, ({ application, state, person: { key: person }, actor }): Result => {
   const tests = state.table(NotificationTests);
   const now = application.monotonicTime;
-  const { subscriptions = [] } = state.table(Pushes).get(person) ?? {};
+  const methods = contactMethodsOf(state, person);
   const recent = tests.get(person)?.startedAt.filter((at) => at > now - HOUR_MS) ?? [];
-  if (subscriptions.length === 0) return refuse('no-channel');
-  if (presentSender(state) === '') return refuse('no-push-sender');
+  if (methods.length === 0) return refuse('no-channel');
+  if (senderOf(state, 'web-push') === '') return refuse('no-push-sender');
   if (recent.length >= TESTS_PER_HOUR) return refuse('too-many-tests', TESTS_PER_HOUR);
   // The test is sent to the contact methods directly. Setting `knownTo` prevents a second, ordinary notification for the test's message.
   tell(application, person, 'This is a test of your notifications.', NOTICE_SENDER_NICK, { knownTo: [actor.device] });
   const { room, index, position } = application.runs.at(-1) as EventRun;
-  const results = subscriptions.map(
+  const results = methods.map(
     (one) => ({ subscription: one.number, to: nameOf(state, one), status: 'waiting', problem: '' }) as const,
   );
   tests.put({ person, position, startedAt: [...recent, now], results });
-  const untried = presentMailer(state) === '' ? mailMethodOf(state, person) : undefined;
-  pushUrgent(state, person, { room, index, position, time: application.time }, untried?.number);
+  const untried = senderOf(state, 'mail') === '' ? mailMethodOf(state, person) : undefined;
+  queuePage(state, person, { room, index, position, time: application.time }, untried?.number);
   if (untried) recordTest(application, person, untried.number, NO_MAILER);
 }).publish(
   'send a test to each device that gets your pushes, and to your e-mail address; notification-channels has the results',
@@ -86,7 +85,7 @@ const own = query('notification-channels', {
       one.status === 'waiting' && !isCurrent(state, one, state.monotonicTime);
     const shown = (one: TransactionalMail) =>
       deliveryOf(isDropped(one) ? { ...one, status: 'failed', problem: 'it is no longer valid' } : one);
-    const email = mailMethodOf(state, person)?.endpoint ?? '';
+    const email = mailMethodOf(state, person)?.address ?? '';
     return [
       {
         ...{ email, verified, unread, hasMail: session !== '', texts: withTexts },
@@ -110,12 +109,12 @@ const own = query('notification-channels', {
 function problemsOf({ state, time = state.time }: QueryContext, isConfigured = false) {
   const found = (text: string, advice: string, isProblem = false) => ({ text, advice, isProblem });
   const { refusal } = state.table(MailService).of();
-  const subscribers = state.table(Pushes).rows();
+  const contacts = state.table(Contacts).rows();
   const checkMail = 'check the mail server, and mail in cluster.json';
-  const hasMailMethods = subscribers.some(({ subscriptions }) => subscriptions.some(isMailMethod));
-  const problem = isConfigured || hasMailMethods || presentMailer(state) ? mailProblem(state) : '';
-  const failing = subscribers.flatMap(({ person, subscriptions }) =>
-    subscriptions.flatMap((one) => {
+  const hasMailMethods = contacts.some(({ methods }) => methods.some(({ form }) => form === 'mail'));
+  const problem = isConfigured || hasMailMethods || senderOf(state, 'mail') ? mailProblem(state) : '';
+  const failing = contacts.flatMap(({ person, methods }) =>
+    methods.flatMap((one) => {
       const why = hasAccess(state, person) && contactMethodProblem(state, person, one);
       if (!why || why === problem) return [];
       return found(`${nameOf(state, one)} of ${state.nickOf(person)}: ${why}`, 'ask them to send themselves a test');
@@ -133,7 +132,7 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
   });
   return [
     ...(problem ? [found(`no mail is sent: ${problem}`, checkMail, true)] : []),
-    ...(refusal && presentMailer(state) ? [found(`the latest mail was not sent: ${refusal}`, checkMail)] : []),
+    ...(refusal && senderOf(state, 'mail') ? [found(`the latest mail was not sent: ${refusal}`, checkMail)] : []),
     ...unreachable,
     ...failing.slice(0, MAX_LISTED),
     ...(failing.length > MAX_LISTED

@@ -27,8 +27,8 @@ import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { MINUTE_MS } from '../../values/limits';
-import { contactMethodProblem, NO_MAILER } from '../notifications/mail-state';
-import { type ContactMethod, Pushes, presentSender } from '../notifications/push';
+import { type ContactMethod, contactMethodsOf } from '../outbox/contact-methods';
+import { contactMethodProblem, NO_MAILER, senderOf } from '../outbox/senders';
 
 /** The maximum number of gaps that are listed, and of people whom one gap names. */
 const MAX_GAPS = 32;
@@ -57,10 +57,11 @@ export const isPaged = ({ obstacle }: Recipient) => !obstacle || obstacle === 'd
 /** The contact methods through which a page would reach a person. */
 export function workingContactMethods(state: ChatState, { key }: Person): readonly ContactMethod[] {
   // While the gateways restart or change over, no mail is sent to anybody. That is no reason to wake the fallback group.
-  const tolerated = presentSender(state) === '' ? ['', NO_MAILER] : [''];
+  const tolerated = senderOf(state, 'web-push') === '' ? ['', NO_MAILER] : [''];
   const isConfirmed = ({ device }: ContactMethod) => !state.credentialWithKey(device)?.isUnconfirmed;
-  const { subscriptions = [] } = state.table(Pushes).get(key) ?? {};
-  return subscriptions.filter((one) => isConfirmed(one) && tolerated.includes(contactMethodProblem(state, key, one)));
+  return contactMethodsOf(state, key).filter(
+    (one) => isConfirmed(one) && tolerated.includes(contactMethodProblem(state, key, one)),
+  );
 }
 
 /**

@@ -32,7 +32,7 @@ import { NOTICE_SENDER } from '../../values/ids';
 import { HOUR_MS, MAX_PAGED } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import type { UrgencyDetails } from '../../values/urgency';
-import { pushUrgent } from '../notifications/push';
+import { queuePage } from '../outbox/queue';
 import { ignores } from '../settings/settings';
 import {
   gapOf,
@@ -210,7 +210,7 @@ function sendPage(application: Application, { carrier, cards, history }: Page, f
     state.table(PagingCards).put({ ...card, paged, shown: card === carrier ? '' : card.shown });
   }
   const { position } = setPaging(application, carrier, recipients);
-  for (const { key } of people) pushUrgent(state, key, { room, index, position, time });
+  for (const { key } of people) queuePage(state, key, { room, index, position, time });
   work.chargeRecipients(sender?.key ?? '', people.length);
 }
 

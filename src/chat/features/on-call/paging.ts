@@ -42,7 +42,7 @@ import { Name, type PersonRef, withoutCommand } from '../../values/ids';
 import { MAX_SNOOZE_MINUTES, MIN_EXPIRY_MINUTES, MINUTE_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
-import { isMailMethod } from '../notifications/push';
+import { rulesOf } from '../outbox/contact-methods';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { gapOf, levelsOf, workingContactMethods } from './coverage';
 import { duePage, openEscalations, review, urgentRowOf } from './escalation';
@@ -311,7 +311,7 @@ function rowOf(state: ChatState, { author, group, severity }: { author: number; 
   const [room] = pagingRoomsOf(state, author);
   const isTrusted = trustedGroupOf(state, author) !== undefined;
   const kindsOf = (person: Person) => [
-    ...new Set(workingContactMethods(state, person).map((one) => (isMailMethod(one) ? 'e-mail' : 'push'))),
+    ...new Set(workingContactMethods(state, person).map((one) => rulesOf(one).title)),
   ];
   const levels = (room ? levelsOf(state, groupNumbered(state, group), room, isTrusted) : []).map((level) => ({
     group: level.group.name,

@@ -26,9 +26,10 @@ import { MAX_MENTIONS } from '../../values/limits';
 import { isConversation } from '../../values/names';
 import { levelOf } from '../../values/notification-levels';
 import { nameIn } from '../../values/room-address';
-import { contactMethodProblem, MailSettings } from '../notifications/mail-state';
 import { resolveMentions } from '../notifications/named-mentions';
-import { type ContactMethod, isMailMethod, Pushes } from '../notifications/push';
+import { type ContactMethod, contactMethodsOf, rulesOf } from '../outbox/contact-methods';
+import { MailSettings } from '../outbox/mail-state';
+import { contactMethodProblem } from '../outbox/senders';
 import { fullNameOf } from '../profiles/profiles';
 import { isPaused } from '../settings/quiet-hours';
 import { Settings } from '../settings/settings';
@@ -53,9 +54,11 @@ export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, 
   const settings = state.table(Settings).of(key);
   if (!(isUrgent && allowsUrgent(state, key)) && isPaused(settings, time))
     return time < settings.pausedUntil ? 'paused' : 'quiet-hours';
-  const { subscriptions = [] } = state.table(Pushes).get(key) ?? {};
-  const isUsed = (one: ContactMethod) => isUrgent || !isMailMethod(one) || state.table(MailSettings).of(key).unread;
-  const works = subscriptions.some((one) => isUsed(one) && contactMethodProblem(state, key, one) === '');
+  const isUsed = (one: ContactMethod) => {
+    const { carries, sendsDigests } = rulesOf(one);
+    return isUrgent || (carries.includes('message') && (!sendsDigests || state.table(MailSettings).of(key).unread));
+  };
+  const works = contactMethodsOf(state, key).some((one) => isUsed(one) && contactMethodProblem(state, key, one) === '');
   return works ? undefined : 'no-device';
 }
 

@@ -32,7 +32,7 @@ import { replyDetailsIn, rootOf } from '../../values/replies';
 import { Texts } from '../../values/text';
 import { formatUrgency, type PageRecipients, URGENCY_DETAILS, type Urgency } from '../../values/urgency';
 import { setRecipients, settle } from '../notifications/inbox';
-import { pushUrgent } from '../notifications/push';
+import { queuePage } from '../outbox/queue';
 import { ignores } from '../settings/settings';
 import { hasOpenClient, workingContactMethods } from './coverage';
 import { acknowledgeCard, refuseResponder } from './responses';
@@ -195,7 +195,7 @@ function page(application: Application, row: UrgentMessage): void {
     dueAt,
   });
   for (const person of paged)
-    pushUrgent(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now });
+    queuePage(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now });
   work.chargeRecipients(row.payer, paged.length);
   const unlessEmpty = (names: readonly string[]) => (names.length > 0 ? names : undefined);
   announce(application, row, {

@@ -18,10 +18,10 @@ import {
   type StoredFile,
 } from '../../../chat/features/files/uploads';
 import { Pins } from '../../../chat/features/messages/pins';
-import { MailService } from '../../../chat/features/notifications/mail-state';
 import { resolveMentions } from '../../../chat/features/notifications/named-mentions';
 import { setMarker } from '../../../chat/features/notifications/read-markers';
 import { mayBeManager, mayBeMember } from '../../../chat/features/on-call/user-groups';
+import { MailService } from '../../../chat/features/outbox/mail-state';
 import { updateProfile } from '../../../chat/features/profiles/profiles';
 import { Settings } from '../../../chat/features/settings/settings';
 import { ChatMachine } from '../../../chat/machine';

@@ -1,14 +1,14 @@
 /** Runs a chat under the eyes of the paging model. It acts as the leader, which sweeps, and as the gateway, which pushes. */
 
 import type { Command, Entry } from '../../../../src/chat/api/commands';
-import { Pushes } from '../../../../src/chat/features/notifications/push';
+import { Contacts } from '../../../../src/chat/features/outbox/contact-methods';
 import { Alerts } from '../../../../src/chat/state/alerts';
 import { isSweepDue } from '../../../../src/chat/sweep';
 import { asPerson } from '../../../../src/chat/values/actor';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import { DAY_MS, FIRST_LIMITS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { resolveTexts } from '../../../../src/server/clients/resolve';
-import { dueOf, escalationIn } from '../../../../src/server/push/next-push';
+import { dueOf } from '../../../../src/server/outbox/due';
 import { keyFor } from '../../../support/people';
 import { GATEWAY } from '../on-call';
 import { runQuery } from '../queries';
@@ -168,13 +168,13 @@ export class WatchedChat {
   private push(): void {
     const { world, model } = this;
     const { state } = world;
-    for (const subscriber of state.table(Pushes).rows())
-      for (const method of subscriber.subscriptions) {
+    for (const subscriber of state.table(Contacts).rows())
+      for (const method of subscriber.methods) {
         const due = dueOf(state, subscriber, method, state.time);
-        if (due?.type !== 'message' && due?.type !== 'ended') continue;
-        const shown = due.type === 'message' ? due.notification : undefined;
-        const ended = due.type === 'ended' ? due.notifications.map(({ position }) => position) : [];
-        if (shown && escalationIn(state, subscriber.person, shown))
+        if (due?.type !== 'announce' && due?.type !== 'withdraw') continue;
+        const shown = due.type === 'announce' ? due.notifications[0] : undefined;
+        const ended = due.type === 'withdraw' ? due.notifications.map(({ position }) => position) : [];
+        if (shown && due.type === 'announce' && due.kind === 'page')
           model.onPush(state.nickOf(subscriber.person), shown.room, shown.index, false)();
         const report = { subscription: method.number, shown: shown?.position ?? 0, ended, time: shown?.time ?? 0 };
         world.does(GATEWAY, { type: 'pushed-call', result: 'done', ...report });

@@ -5,7 +5,8 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { queryOf } from '../../../../src/chat/api/queries';
-import { MAX_NOTIFICATIONS, MAX_NOTIFICATIONS_OF_ROOM } from '../../../../src/chat/features/notifications/push';
+import { MAX_NOTIFICATIONS } from '../../../../src/chat/features/outbox/contact-methods';
+import { MAX_NOTIFICATIONS_OF_ROOM } from '../../../../src/chat/features/outbox/queue';
 import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
 import { eventsOf } from '../../../../src/chat/values/events';
 import { MAX_CONTACT_METHODS_OF_ONE } from '../../../../src/chat/values/limits';

@@ -1,7 +1,7 @@
 /** Tests groups, urgent messages and the mail setting in backups, exports and imports. */
 
 import { readFileSync } from 'node:fs';
-import { MailService } from '../../../../src/chat/features/notifications/mail-state';
+import { MailService } from '../../../../src/chat/features/outbox/mail-state';
 import type { ChatMachine } from '../../../../src/chat/machine';
 import { allowsUrgent, UrgentMessages } from '../../../../src/chat/rules/escalations';
 import { asPerson } from '../../../../src/chat/values/actor';

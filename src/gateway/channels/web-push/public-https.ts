@@ -2,7 +2,7 @@
 import { Resolver } from 'node:dns/promises';
 import https from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
-import { inNetworks } from '../../lib/networks';
+import { inNetworks } from '../../../lib/networks';
 
 /** Addresses that are not globally reachable, from IANA's special-purpose address registries. */
 const isSpecial = inNetworks([

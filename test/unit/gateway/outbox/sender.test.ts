@@ -2,11 +2,10 @@
 import type { Command } from '../../../../src/chat/api/commands';
 import type { Client } from '../../../../src/client/session/client';
 import type { ClientEvent } from '../../../../src/client/session/events';
-import { PushSender, type SenderOptions } from '../../../../src/gateway/push/sender';
-import { webMessage } from '../../../../src/gateway/push/web-message';
+import { OutboxSender, type SenderOptions } from '../../../../src/gateway/outbox/sender';
 import { createLogger } from '../../../../src/lib/log';
 import { systemClock, systemTimers } from '../../../../src/lib/machine';
-import type { PushesAnswer, PushesRequest } from '../../../../src/protocol/wire/pushes';
+import type { OutboxAnswer, OutboxRequest } from '../../../../src/protocol/wire/outbox';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
@@ -19,18 +18,18 @@ test('a notification that was not committed is proposed again, before the sender
   let hasRefused = false;
   let emit = (_: ClientEvent) => {};
   const client = {
-    queryQuietly({ after }: PushesRequest, onAnswer: (answer: PushesAnswer) => void) {
+    queryQuietly({ after }: OutboxRequest, onAnswer: (answer: OutboxAnswer) => void) {
       const message = { room: 'lobby', index: 1, time: 0, isDeleted: false, to: [1] };
       const notifications = POSITIONS.filter((one) => one > after).map((position) => ({ ...message, position }));
       onAnswer({
-        type: 'pushes',
+        type: 'outbox',
         id: 1,
-        sender: 'you',
+        channels: [{ channel: 'web-push', sender: 'you', problem: '' }],
         isInUse: true,
         notifications,
         through: 7,
         saved: 0,
-        pushes: [],
+        due: [],
       });
     },
     // The second notification is refused once, as when another gateway has briefly taken over.
@@ -45,11 +44,11 @@ test('a notification that was not committed is proposed again, before the sender
     emit = onEvent;
     return client as unknown as Client;
   };
-  new PushSender({
+  new OutboxSender({
     connect,
     vapid: '',
-    write: webMessage,
-    deliver: async () => ({ result: 'taken', why: '' }),
+    channels: { 'web-push': { send: async () => ({ result: 'accepted', detail: '' }) } },
+    derive: () => new Uint8Array(32),
     machine: { clock: { ...systemClock, monotonicMs: () => jest.now() }, timers: systemTimers },
     log: createLogger('gateway', 'error', () => {}),
   });

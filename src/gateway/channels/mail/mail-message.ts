@@ -1,12 +1,12 @@
 /** Composes the plain-text mails. Links keep their secrets and details in the URL fragment, which browsers do not send to a server. */
 
-import { eventsOf } from '../../chat/values/events';
-import { clipped } from '../../chat/values/text';
-import { linkOf } from '../../client/session/invitations';
-import { eventOf } from '../../client/session/log-events';
-import { noteOf } from '../../client/text/notifications';
-import { baseUrlOf, counted } from '../../lib/format';
-import type { DueMail } from '../../protocol/wire/pushes';
+import { eventsOf } from '../../../chat/values/events';
+import { clipped } from '../../../chat/values/text';
+import { linkOf } from '../../../client/session/invitations';
+import { eventOf } from '../../../client/session/log-events';
+import { noteOf } from '../../../client/text/notifications';
+import { baseUrlOf, counted } from '../../../lib/format';
+import type { Notification } from '../channel';
 
 const SUBJECT_UNITS = 120;
 
@@ -22,11 +22,10 @@ export interface MailMessage {
 
 /**
  * @param baseLink the web app's URL with the cluster's connection details
- * @param code the secret code in a confirmation or invitation mail
  * @returns undefined if nothing is left to send
  */
-export function mailMessage(mail: DueMail, baseLink: string, code: string): MailMessage | undefined {
-  const { id, kind, to, nick, time, invitee, room } = mail;
+export function mailMessage(mail: Notification, baseLink: string): MailMessage | undefined {
+  const { id, kind, address: to, nick, code = '', invitation } = mail;
   const url = baseUrlOf(baseLink);
   const { host } = new URL(url);
   const written = (name: string, subject: string, ...paragraphs: readonly string[]) => ({
@@ -35,20 +34,20 @@ export function mailMessage(mail: DueMail, baseLink: string, code: string): Mail
     subject: clipped(subject, SUBJECT_UNITS),
     text: `${paragraphs.join('\n\n')}\n`,
   });
-  if (kind === 'confirmation')
+  if (kind === 'code')
     return written(
-      kind,
+      'confirmation',
       `Confirm your address for the chat at ${host}`,
       `Your code is ${code}`,
       `To get the notifications of ${nick} at this address, enter it in the chat within an hour: under Notifications, or with /mail CODE.`,
       'If you did not ask for it, ignore this mail, and give the code to nobody.',
     );
-  if (kind === 'invitation')
+  if (invitation)
     return written(
       kind,
       `${nick} invites you to the chat at ${host}`,
-      `Open this link to join as ${invitee}:`,
-      linkOf(baseLink, { join: code, nick: invitee, room: room || undefined }),
+      `Open this link to join as ${invitation.nick}:`,
+      linkOf(baseLink, { join: code, nick: invitation.nick, room: invitation.room || undefined }),
       'It works once, and expires in a week. Whoever has it can join as you, so do not forward this mail.',
     );
   const events = eventsOf(mail.messages).map(eventOf);
@@ -58,11 +57,12 @@ export function mailMessage(mail: DueMail, baseLink: string, code: string): Mail
   const footer = `-- \nYou get this mail as ${nick}. To change that, open Notifications at ${url}`;
   if (kind === 'test') return written(first.tag, `Test from the chat at ${host}`, 'Mail reaches you.', footer);
   const entries = notes.map(({ title, body, link }) => [title, body, `${url}#${link}`].filter(Boolean).join('\n'));
-  if (kind === 'unread') {
+  if (kind !== 'page') {
     const subject = `${counted(notes.length, 'unread message')} in the chat at ${host}`;
     return written(`${first.tag}.${notes.at(-1)?.tag}`, subject, ...entries, footer);
   }
   const subject = ['Urgent', first.title, first.body].filter(Boolean).join(': ');
   const advice = 'Open the link, and acknowledge the message. Until somebody does, it is repeated.';
-  return { ...written(`${first.tag}.${time}`, subject, ...entries, advice, footer), thread: `${id}.${first.tag}` };
+  const { position, time } = mail.sent[0] ?? {};
+  return { ...written(`${position}.${time}`, subject, ...entries, advice, footer), thread: `${id}.${position}` };
 }

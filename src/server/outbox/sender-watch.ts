@@ -4,7 +4,7 @@
  * message. Replacing a gateway that is in fact alive only causes duplicate notifications.
  */
 
-import { presentSender } from '../../chat/features/notifications/push';
+import { senderOf } from '../../chat/features/outbox/senders';
 import { type Session, serverOf } from '../../chat/state/sessions';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../state/context';
@@ -26,7 +26,7 @@ export class SenderWatch {
 
   tick(nowMs: number): void {
     const { chat, options, propose } = this.context;
-    const sender = chat.sessions.get(presentSender(chat));
+    const sender = chat.sessions.get(senderOf(chat, 'web-push'));
     this.aliveMs = sender && this.isServing() ? Math.max(this.aliveMs, this.heardMs(sender, nowMs)) : nowMs;
     if (!sender || nowMs - this.aliveMs < options.limits.server.senderSilenceMs) return;
     this.aliveMs = nowMs;

@@ -1,11 +1,11 @@
 /** Encrypts and signs a Web Push message, and sends it to the push service (RFC 8030, 8291, 8292). Loaded at the first push. */
 
 import { createHmac } from 'node:crypto';
-import { setBounded } from '../../lib/bounded-map';
-import { systemClock } from '../../lib/machine';
-import type { DuePush } from '../../protocol/wire/pushes';
+import { setBounded } from '../../../lib/bounded-map';
+import { systemClock } from '../../../lib/machine';
+import type { DueNotification } from '../../../protocol/wire/outbox';
+import type { Outcome } from '../channel';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
-import type { Delivery } from './sender';
 
 /** The body size that every push service must accept. */
 const MAX_BODY_BYTES = 4096;
@@ -29,21 +29,22 @@ export interface Vapid {
 
 export async function deliver(
   { publicKey, privateKey, origin }: Vapid,
-  { endpoint, p256dh, auth, message }: DuePush,
+  { address, keys, messages }: DueNotification,
   payload: string,
   topic: number,
   network: Network = INTERNET,
-): Promise<Delivery> {
+): Promise<Outcome> {
   const { encrypt, getVapidHeaders } = await import('web-push');
+  const { p256dh = '', auth = '' } = keys ?? {};
   let url: URL;
   let body: Buffer;
   try {
-    url = new URL(endpoint);
+    url = new URL(address);
     body = encrypt(p256dh, auth, payload, 'aes128gcm').cipherText;
   } catch {
-    return { result: 'gone', why: "the device's push subscription is not valid" };
+    return { result: 'ended', detail: "the device's push subscription is not valid" };
   }
-  if (body.length > MAX_BODY_BYTES) return { result: 'refused', why: `it has more than ${MAX_BODY_BYTES} bytes` };
+  if (body.length > MAX_BODY_BYTES) return { result: 'rejected', detail: `it has more than ${MAX_BODY_BYTES} bytes` };
   const subject = /^https:\/\/(?!localhost\b)/.test(origin) ? origin : FALLBACK_CONTACT;
   const sign = () => getVapidHeaders(url.origin, subject, publicKey, privateKey, 'aes128gcm');
   const headers = {
@@ -51,21 +52,22 @@ export async function deliver(
     'Content-Type': 'application/octet-stream',
     'Content-Encoding': 'aes128gcm',
     TTL: String(TTL_SECONDS),
-    Urgency: message.length > 0 ? 'high' : 'normal',
+    Urgency: messages.length > 0 ? 'high' : 'normal',
     // The topic is hashed per device, so that the push service cannot tell which devices get the same message.
     Topic: createHmac('sha256', auth).update(String(topic)).digest('base64url').slice(0, 32),
   };
-  // Log only the host, because the rest of the endpoint URL is a secret.
+  // Name only the host, because the rest of the endpoint URL is a secret.
   const withHost = (what: string) => `${url.host} ${what}`;
   try {
     const status = await postToPublic(url, headers, body, network);
-    if (status >= 200 && status < 300) return { result: 'taken', why: '' };
-    if (status === 404 || status === 410) return { result: 'gone', why: '' };
+    if (status >= 200 && status < 300) return { result: 'accepted', detail: withHost(`answers ${status}`) };
+    if (status === 404 || status === 410)
+      return { result: 'ended', detail: 'it gets no more pushes; turn notifications on again there' };
     const isFinal = status < 400 || status === 400 || status === 413;
-    return { result: isFinal ? 'refused' : 'failed', why: withHost(`answers ${status}`) };
+    return { result: isFinal ? 'rejected' : 'retry', detail: withHost(`answers ${status}`) };
   } catch (error) {
-    if (error instanceof NotPublic) return { result: 'gone', why: withHost(error.message) };
-    return { result: 'failed', why: withHost(`cannot be reached (${(error as NodeJS.ErrnoException).code})`) };
+    if (error instanceof NotPublic) return { result: 'ended', detail: withHost(error.message) };
+    return { result: 'retry', detail: withHost(`cannot be reached (${(error as NodeJS.ErrnoException).code})`) };
   }
 }
 

@@ -1,14 +1,9 @@
 /** Finds the contact methods to notify of new messages. Each message already records which people it notifies (chat/notify.ts). */
 
 import { isPostedMessage } from '../../chat/api/event-kinds';
-import { MailSettings } from '../../chat/features/notifications/mail-state';
-import {
-  type ContactMethod,
-  isMailMethod,
-  MAX_NOTIFICATIONS,
-  MAX_NOTIFIED,
-  Pushes,
-} from '../../chat/features/notifications/push';
+import { type ContactMethod, Contacts, MAX_NOTIFICATIONS, rulesOf } from '../../chat/features/outbox/contact-methods';
+import { MailSettings } from '../../chat/features/outbox/mail-state';
+import { MAX_NOTIFIED } from '../../chat/features/outbox/queue';
 import { ignores } from '../../chat/features/settings/settings';
 import { escalationOf } from '../../chat/rules/escalations';
 import { isSecurityNoticeOn } from '../../chat/rules/security-notices';
@@ -21,7 +16,7 @@ import type { ChatEvent } from '../../chat/values/events';
 import { isConversation } from '../../chat/values/names';
 import { levelOf } from '../../chat/values/notification-levels';
 import { reasonsOf, storedDetails } from '../../chat/values/notified';
-import type { PushesAnswer } from '../../protocol/wire/pushes';
+import type { OutboxAnswer } from '../../protocol/wire/outbox';
 import type { Interval, Missed } from '../../store/history/reading';
 
 /**
@@ -29,16 +24,16 @@ import type { Interval, Missed } from '../../store/history/reading';
  * since they were posted.
  */
 const OLDEST_MS = 24 * 60 * 60_000;
-/** One scan for push notifications stops after examining this many subscribers. */
+/** One scan for push notifications stops after examining this many contacts. */
 const MAX_LOOKED_AT = 4096;
 /** One scan for push notifications stops after this much message text, in UTF-16 code units. */
 const MAX_UNITS = 128 * 1024;
 
-type NewNotification = PushesAnswer['notifications'][number];
+type NewNotification = OutboxAnswer['notifications'][number];
 
 interface Listener {
   readonly person: Person;
-  readonly subscriptions: readonly ContactMethod[];
+  readonly methods: readonly ContactMethod[];
 }
 
 /** The members of a room who have a contact method for notifications. */
@@ -70,7 +65,7 @@ export function mayBePushed(
 export function notifyingRanges(chat: ChatState, after: number) {
   const { rooms, scanned } = chat.roomsActiveAfter(after);
   const ranges = rooms
-    .filter((room) => listenersOf(room).some((key) => chat.table(Pushes).get(key)))
+    .filter((room) => listenersOf(room).some((key) => chat.table(Contacts).get(key)))
     .map(({ key }): Interval => ({ room: key, from: chat.floorOf(key) + 1, to: chat.position }));
   return { ranges, scanned };
 }
@@ -107,10 +102,10 @@ export function findNotifications(chat: ChatState, { events, through }: Missed) 
 
 function audienceOf(chat: ChatState, room: Room): Audience {
   const everybody = listenersOf(room).flatMap((key) => {
-    const subscriber = chat.table(Pushes).get(key);
+    const contact = chat.table(Contacts).get(key);
     const person = chat.people.get(key);
-    if (!subscriber || !person) return [];
-    return { ...subscriber, person, level: levelOf(person, room.key) };
+    if (!contact || !person) return [];
+    return { ...contact, person, level: levelOf(person, room.key) };
   });
   const byNumber = new Map(everybody.filter(({ level }) => level !== 'muted').map((one) => [one.person.number, one]));
   return { everybody, ofAllMessages: everybody.filter(({ level }) => level === 'all'), byNumber };
@@ -138,17 +133,19 @@ function newNotifications(
   const concerns = (actor: Actor) =>
     knownTo ? isSecurityNoticeOn(chat, actor, message) : mayBePushed(chat, actor, message);
   const mentioned = new Set(notified?.mention);
-  const isMailed = ({ key, number }: Person) =>
+  const isForDigest = ({ key, number }: Person) =>
     chat.table(MailSettings).of(key).unread && (isConversation(message.room) || mentioned.has(number));
+  const isWanted = (person: Person, method: ContactMethod) => {
+    const { carries, sendsDigests } = rulesOf(method);
+    return carries.includes('message') && (!sendsDigests || isForDigest(person));
+  };
   const about = message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message;
   const to = listeners
     .filter(({ person }) => person.number !== author && !ignores(chat, person.key, author))
     // Skip the people whom this message pages. An urgent message has already queued its own notifications for them.
     .filter(({ person }) => !escalationOf(chat, person.key, about))
-    .flatMap(({ person, subscriptions }) =>
-      subscriptions.filter(
-        (one) => (!isMailMethod(one) || isMailed(person)) && concerns({ person: person.key, device: one.device }),
-      ),
+    .flatMap(({ person, methods }) =>
+      methods.filter((one) => isWanted(person, one) && concerns({ person: person.key, device: one.device })),
     )
     .filter(({ through }) => through < position);
   return inParts(about, false, to);
@@ -157,7 +154,7 @@ function newNotifications(
 function endedNotifications({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {
   const notificationOf = ({ notifications }: ContactMethod) =>
     notifications.find((one) => one.index === target && one.room === room);
-  const to = listeners.flatMap(({ subscriptions }) => subscriptions.filter(notificationOf));
+  const to = listeners.flatMap(({ methods }) => methods.filter(notificationOf));
   const message = to[0] && notificationOf(to[0]);
   return message ? inParts(message, true, to) : [];
 }
@@ -165,10 +162,10 @@ function endedNotifications({ room, target }: ChatEvent, listeners: readonly Lis
 function inParts(
   { room, index, position, time }: Omit<NewNotification, 'isDeleted' | 'to'>,
   isDeleted: boolean,
-  subscriptions: readonly ContactMethod[],
+  methods: readonly ContactMethod[],
 ): readonly NewNotification[] {
-  return Array.from({ length: Math.ceil(subscriptions.length / MAX_NOTIFIED) }, (_, part) => {
-    const to = subscriptions.slice(part * MAX_NOTIFIED, (part + 1) * MAX_NOTIFIED).map(({ number }) => number);
+  return Array.from({ length: Math.ceil(methods.length / MAX_NOTIFIED) }, (_, part) => {
+    const to = methods.slice(part * MAX_NOTIFIED, (part + 1) * MAX_NOTIFIED).map(({ number }) => number);
     return { room, index, position, time, isDeleted, to };
   });
 }

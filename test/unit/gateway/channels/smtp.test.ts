@@ -1,6 +1,6 @@
 /** Tests what a gateway sends to a real SMTP server, and how it classifies the server's replies. */
 import { checkConfig } from '../../../../src/config/load';
-import { Smtp } from '../../../../src/gateway/push/smtp';
+import { Smtp } from '../../../../src/gateway/channels/mail/smtp';
 import { MailSink, type SinkOptions } from '../../../support/harness/mail-sink';
 import { closeAll, closedLater } from '../../../support/harness/programs';
 
@@ -9,9 +9,9 @@ afterEach(closeAll);
 const MAIL = { to: 'bob@example.org', subject: 'Urgent', text: 'wake up\n', id: '1.2', thread: '1' };
 const PASSWORD = 'hunter2';
 
-const gatewayRefusal = (code: number, result = 'unreachable') => ({
-  result,
-  problem: expect.stringContaining(`${code}`),
+const gatewayRefusal = (code: number) => ({
+  result: 'unavailable',
+  detail: expect.stringContaining(`${code}`),
   isGatewayRefused: true,
 });
 
@@ -24,18 +24,15 @@ async function connected(options: SinkOptions = {}, password = PASSWORD, host = 
 test('a mail has Message-ID and References headers, and line breaks in its subject cannot inject a header or a recipient', async () => {
   const { sink, smtp } = await connected({ password: PASSWORD });
   const subject = 'Urgent\r\nBcc: eve@example.org';
-  expect([await smtp.check(), await smtp.send({ ...MAIL, subject })]).toEqual([
-    '',
-    { result: 'accepted', problem: '' },
-  ]);
+  expect([await smtp.check(), await smtp.send({ ...MAIL, subject })]).toEqual(['', { result: 'accepted', detail: '' }]);
   expect(sink.mails).toMatchObject([{ to: [MAIL.to], text: MAIL.text }]);
   expect(sink.mails[0]?.headers).toMatchObject({ 'message-id': '<1.2@example.org>', references: '<1@example.org>' });
   expect(sink.mails[0]?.headers).not.toHaveProperty('bcc');
 });
 
 test.each([
-  [450, 'deferred'],
-  [550, 'refused'],
+  [450, 'retry'],
+  [550, 'rejected'],
 ])(
   'a recipient who is rejected with the SMTP code %d is reported as %s, with the address removed from the error text',
   async (code, result) => {
@@ -43,7 +40,7 @@ test.each([
     sink.refusal = code;
     expect(await smtp.send(MAIL)).toEqual({
       result,
-      problem: `127.0.0.1:${sink.port} answers ${code} ADDRESS not here`,
+      detail: `127.0.0.1:${sink.port} answers ${code} ADDRESS not here`,
     });
   },
 );
@@ -83,7 +80,7 @@ test.each([
     const { sink, smtp } = await connected({ withoutTls: true });
     sink.refusal = code;
     sink.refusalText = text;
-    expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code, 'deferred'));
+    expect(await smtp.send(MAIL)).toEqual(gatewayRefusal(code));
     expect(await smtp.send({ ...MAIL, thread: '' })).not.toHaveProperty('isGatewayRefused');
   },
 );
@@ -95,14 +92,14 @@ test.each(['554 5.7.1 Client host rejected', '550 relay not permitted'])(
     const { sink, smtp } = await connected({ withoutTls: true });
     sink.refusal = 550;
     sink.refusalText = text;
-    expect(await smtp.send(MAIL)).toEqual({ result: 'refused', problem: expect.any(String) });
+    expect(await smtp.send(MAIL)).toEqual({ result: 'rejected', detail: expect.any(String) });
   },
 );
 
 test("a wrong SMTP password is reported without the server's reply, because that reply may quote the password", async () => {
   const { sink, smtp } = await connected({ password: PASSWORD, withoutTls: true }, 'hunter3');
   const problem = `127.0.0.1:${sink.port} refuses the login (535)`;
-  expect([await smtp.check(), await smtp.send(MAIL)]).toEqual([problem, { result: 'unreachable', problem }]);
+  expect([await smtp.check(), await smtp.send(MAIL)]).toEqual([problem, { result: 'unavailable', detail: problem }]);
 });
 
 test.each([
@@ -112,8 +109,8 @@ test.each([
   // The address 0.0.0.0 reaches the local test server, but the gateway does not treat it as loopback.
   const { sink, smtp } = await connected({ password: PASSWORD, withoutTls }, PASSWORD, '0.0.0.0');
   expect(await smtp.send(MAIL)).toEqual({
-    result: 'unreachable',
-    problem: expect.stringMatching(/STARTTLS|certificate/),
+    result: 'unavailable',
+    detail: expect.stringMatching(/STARTTLS|certificate/),
   });
   expect(sink.passwords).toEqual([]);
 });

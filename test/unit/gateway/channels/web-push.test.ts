@@ -3,14 +3,14 @@ import { createPublicKey, verify } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { runOf } from '../../../../src/chat/values/events';
 import { vapidKeysOf } from '../../../../src/config/keys/gateway-secret';
+import { INTERNET, type Network } from '../../../../src/gateway/channels/web-push/public-https';
+import { deliver } from '../../../../src/gateway/channels/web-push/push-service';
+import { webMessage } from '../../../../src/gateway/channels/web-push/web-message';
 import { ircMessage } from '../../../../src/gateway/irc/push-message';
-import { deliver } from '../../../../src/gateway/push/deliver';
-import { INTERNET, type Network } from '../../../../src/gateway/push/public-https';
-import { webMessage } from '../../../../src/gateway/push/web-message';
-import type { DuePush, EndedNotification } from '../../../../src/protocol/wire/pushes';
+import type { DueNotification, EndedNotification } from '../../../../src/protocol/wire/outbox';
 import { until } from '../../../support/harness/until';
 import { ALICE } from '../../chat/world';
-import { certificate, HOST, Phone, type Posted, pushService } from './service';
+import { certificate, HOST, Phone, type Posted, pushService } from './push-service';
 
 // web-push is an ES module, which Jest cannot load.
 jest.mock('web-push', () => {
@@ -23,14 +23,16 @@ jest.mock('web-push', () => {
 
 const VAPID = { ...vapidKeysOf(Buffer.alloc(32, 1)), origin: 'https://chat.example.org' };
 const phone = new Phone();
-const PUSH: DuePush = {
-  subscription: 1,
-  endpoint: '',
-  ...phone.keys,
-  form: 'web',
+const PUSH: DueNotification = {
+  channel: 'web-push',
+  id: 1,
+  kind: 'message',
+  address: '',
+  keys: { ...phone.keys, form: 'web' },
   person: 2,
   nick: 'bob',
-  message: [],
+  messages: [],
+  sent: [],
   ended: [],
 };
 
@@ -54,14 +56,14 @@ describe('a push notification', () => {
   afterAll(() => service.close());
 
   const send = async (network: Partial<Network> = {}, start = `https://${HOST}`, payload = 'hello', more = {}) => {
-    const push = { ...PUSH, endpoint: `${start}:${service.port}/secret`, ...more };
-    const { result, why } = await deliver(VAPID, push, payload, 7, { ...loopback, ...network });
-    expect(why).not.toContain('secret');
+    const push = { ...PUSH, address: `${start}:${service.port}/secret`, ...more };
+    const { result, detail } = await deliver(VAPID, push, payload, 7, { ...loopback, ...network });
+    expect(detail).not.toContain('secret');
     return result;
   };
 
   test('is encrypted for the receiving device, and signed with VAPID for the push service', async () => {
-    expect(await send()).toBe('taken');
+    expect(await send()).toBe('accepted');
     const [{ headers, body }] = posted as [Posted];
     expect(phone.decrypt(body)).toBe('hello');
     expect(headers).toMatchObject({
@@ -95,14 +97,14 @@ describe('a push notification', () => {
   });
 
   test.each([
-    [404, 'gone'],
-    [410, 'gone'],
-    [307, 'refused'],
-    [413, 'refused'],
-    [429, 'failed'],
-    [503, 'failed'],
+    [404, 'ended'],
+    [410, 'ended'],
+    [307, 'rejected'],
+    [413, 'rejected'],
+    [429, 'retry'],
+    [503, 'retry'],
   ])(
-    'is reported as done, gone, refused or failed according to the HTTP status, and follows no redirect (status %d: %s)',
+    'is reported as ended, rejected or to be retried according to the HTTP status, and follows no redirect (status %d: %s)',
     async (status, result) => {
       respond = (answer) => answer.writeHead(status, { location: '/elsewhere' }).end();
       expect([await send(), posted.length]).toEqual([result, 1]);
@@ -111,38 +113,38 @@ describe('a push notification', () => {
 
   test('times out without a response, and does not wait for the response body', async () => {
     respond = (answer) => answer.writeHead(201).write('it never ends');
-    expect(await send()).toBe('taken');
+    expect(await send()).toBe('accepted');
     respond = () => {};
-    expect(await send({ timeoutMs: 100 })).toBe('failed');
+    expect(await send({ timeoutMs: 100 })).toBe('retry');
   });
 
   test('is refused if its encrypted body would exceed 4,096 bytes', async () => {
     const results = [await send({}, undefined, 'x'.repeat(3993)), await send({}, undefined, 'x'.repeat(3994))];
-    expect([results, posted.map(({ body }) => body.length)]).toEqual([['taken', 'refused'], [4096]]);
+    expect([results, posted.map(({ body }) => body.length)]).toEqual([['accepted', 'rejected'], [4096]]);
   });
 
   test('is not sent if the push service has a wrong certificate, or the device has an invalid key', async () => {
     const results = [
       await send({}, 'https://other.example'),
-      await send({}, undefined, '', { p256dh: 'B'.repeat(87) }),
+      await send({}, undefined, '', { keys: { ...PUSH.keys, p256dh: 'B'.repeat(87) } }),
     ];
-    expect([results, posted]).toEqual([['failed', 'gone'], []]);
+    expect([results, posted]).toEqual([['retry', 'ended'], []]);
   });
 
   test.each([`https://${HOST}`, 'https://127.0.0.1', 'https://[::1]'])(
     'is not sent to the URL %s, which leads to a loopback address',
     async (start) => {
-      expect([await send({ isPublic: INTERNET.isPublic }, start), service.counts.connections]).toEqual(['gone', 0]);
+      expect([await send({ isPublic: INTERNET.isPublic }, start), service.counts.connections]).toEqual(['ended', 0]);
     },
   );
 
   test('is never sent without TLS', async () => {
-    expect([await send({}, `http://${HOST}`), service.counts.connections]).toEqual(['gone', 0]);
+    expect([await send({}, `http://${HOST}`), service.counts.connections]).toEqual(['ended', 0]);
   });
 
   test('connects only to resolved addresses that were checked to be public', async () => {
     const resolve = jest.fn(async () => ['127.0.0.1', '127.0.0.2']);
-    expect(await send({ resolve, isPublic: (address) => address === '127.0.0.2' })).toBe('failed');
+    expect(await send({ resolve, isPublic: (address) => address === '127.0.0.2' })).toBe('retry');
     expect([resolve.mock.calls.length, service.counts.connections]).toEqual([1, 0]);
   });
 });
@@ -167,7 +169,7 @@ describe('the push payload', () => {
   } as const;
   const messageIn = (room: string, text: string, nick = 'ann') => ({
     ...PUSH,
-    message: [runOf({ ...MESSAGE, room, nick, text })],
+    messages: [runOf({ ...MESSAGE, room, nick, text })],
   });
   const ended = (room: string, index: number, why: EndedNotification['why']) => ({
     room,
@@ -178,7 +180,7 @@ describe('the push payload', () => {
   });
 
   test('for the web app contains either the message and its link, or the tags of the notifications to close', () => {
-    const said = (push: DuePush) => JSON.parse(webMessage(push).payload);
+    const said = (push: DueNotification) => JSON.parse(webMessage(push).payload);
     expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',
       body: 'a b',
@@ -190,7 +192,7 @@ describe('the push payload', () => {
 
   test('for Safari closes a notification only if its message was deleted', () => {
     const notifications = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
-    const message = webMessage({ ...PUSH, endpoint: 'https://web.push.apple.com/one', ended: notifications });
+    const message = webMessage({ ...PUSH, address: 'https://web.push.apple.com/one', ended: notifications });
     expect(message).toEqual({ payload: '{"close":["2-2"]}', ended: [1, 2, 3] });
   });
 
@@ -215,11 +217,13 @@ describe('the push payload', () => {
       ended('a', 3, 'read'),
       ended('a', 4, 'deleted'),
     ];
-    expect(ircMessage({ ...PUSH, form: 'irc', ended: notifications }, 'gateway')).toEqual({
+    expect(ircMessage({ ...PUSH, keys: { ...phone.keys, form: 'irc' }, ended: notifications }, 'gateway')).toEqual({
       payload: ':gateway MARKREAD #a timestamp=1970-01-01T00:00:00.003Z',
       ended: [1, 3, 4],
     });
-    expect(ircMessage({ ...PUSH, form: 'irc-redact', ended: notifications }, 'gateway')).toMatchObject({
+    expect(
+      ircMessage({ ...PUSH, keys: { ...phone.keys, form: 'irc-redact' }, ended: notifications }, 'gateway'),
+    ).toMatchObject({
       payload: expect.stringMatching(/^:gateway REDACT #a \w+-4$/),
       ended: [4],
     });

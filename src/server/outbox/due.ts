@@ -1,19 +1,19 @@
 /**
- * Computes the next notification for a contact method (a push subscription or an e-mail address). The result depends
- * only on the replicated state, so all servers and gateways agree on it.
+ * Computes the next notification for a contact method, whatever its channel. The result depends only on the replicated
+ * state, so all servers and gateways agree on it.
  */
 
 import { hasRead } from '../../chat/features/notifications/inbox';
-import { MailSettings } from '../../chat/features/notifications/mail-state';
-import {
-  ACTIVE_MS,
-  type ContactMethod,
-  isMailMethod,
-  MAX_RETRY_MS,
-  type PushNotification,
-  type Subscriber,
-} from '../../chat/features/notifications/push';
 import { Reminders } from '../../chat/features/notifications/reminders';
+import {
+  type Contact,
+  type ContactMethod,
+  type QueuedNotification,
+  rulesOf,
+} from '../../chat/features/outbox/contact-methods';
+import { MailSettings } from '../../chat/features/outbox/mail-state';
+import { MAX_RETRY_MS } from '../../chat/features/outbox/queue';
+import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
 import { isPaused } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
 import { allowsUrgent, escalationOf, type UrgentMessage } from '../../chat/rules/escalations';
@@ -26,7 +26,7 @@ import { personalKey } from '../../chat/state/table';
 import { type Actor, asPerson } from '../../chat/values/actor';
 import type { PersonKey } from '../../chat/values/ids';
 import { levelOf } from '../../chat/values/notification-levels';
-import type { EndedNotification } from '../../protocol/wire/pushes';
+import type { EndedNotification } from '../../protocol/wire/outbox';
 import { mayBePushed } from './recipients';
 
 /**
@@ -35,12 +35,38 @@ import { mayBePushed } from './recipients';
  */
 const ASSUME_SEEN_MS = 10 * 60_000;
 
-/** How long a message that is not urgent must stay unread before it is mailed. */
+/** How long a message that is not urgent must stay unread before it goes into a digest. */
 const UNREAD_MS = 15 * 60_000;
 
+/**
+ * The rules for each kind of queued notification.
+ * - `rank`: lower ranks are sent first, within a contact method and within a channel.
+ * - `heldBy`: what delays it. `pause` is a pause or quiet hours that its person has applied to urgent messages too.
+ *   `attention` is any pause, and also a person who may be reading the chat.
+ * - `canEnd`: whether it is dropped or withdrawn when it no longer applies.
+ *
+ * Nothing holds back or ends a security notice. Otherwise somebody who has stolen the account could suppress one by staying
+ * active, marking it as read or pausing notifications.
+ */
+export const KINDS = {
+  'security-notice': { rank: 0, heldBy: 'nothing', canEnd: false },
+  test: { rank: 0, heldBy: 'nothing', canEnd: false },
+  page: { rank: 1, heldBy: 'pause', canEnd: true },
+  message: { rank: 2, heldBy: 'attention', canEnd: true },
+  reminder: { rank: 2, heldBy: 'attention', canEnd: true },
+} as const;
+export type QueuedKind = keyof typeof KINDS;
+
+export function kindOf(chat: ChatState, actor: Actor, notification: QueuedNotification): QueuedKind {
+  if (isTest(chat, actor.person, notification)) return 'test';
+  if (isSecurityNoticeOn(chat, actor, notification)) return 'security-notice';
+  if (notification.isReminder) return 'reminder';
+  return escalationOf(chat, actor.person, notification) ? 'page' : 'message';
+}
+
 export type Due =
-  | { readonly type: 'message'; readonly notification: PushNotification }
-  | { readonly type: 'ended'; readonly notifications: readonly EndedNotification[] }
+  | { readonly type: 'announce'; readonly kind: QueuedKind; readonly notifications: readonly QueuedNotification[] }
+  | { readonly type: 'withdraw'; readonly notifications: readonly EndedNotification[] }
   | { readonly type: 'later'; readonly afterMs: number }
   | { readonly type: 'paused' };
 
@@ -49,44 +75,46 @@ export type Due =
  * @param time the log's wall time
  * @returns undefined if nothing is due until the state changes
  */
-export function dueOf(chat: ChatState, subscriber: Subscriber, method: ContactMethod, time: number): Due | undefined {
-  const { device, notifications, retryAt } = method;
-  // Security notices are never held back or withdrawn. Otherwise somebody who has stolen the account could suppress one
-  // by staying active, marking it as read or pausing notifications. Test notifications are sent at once too.
-  const isSecurityNotice = (one: PushNotification) =>
-    isSecurityNoticeOn(chat, { person: subscriber.person, device }, one) || isTest(chat, subscriber.person, one);
-  const ended = notifications.flatMap((notification) => {
-    const why = !isSecurityNotice(notification) && whyOver(chat, subscriber, method, notification);
-    return why ? endedNotification(chat, subscriber, notification, why) : [];
+export function dueOf(chat: ChatState, contact: Contact, method: ContactMethod, time: number): Due | undefined {
+  const { person } = contact;
+  const queue = method.notifications.map((one) => ({
+    ...one,
+    kind: kindOf(chat, { person, device: method.device }, one),
+  }));
+  const backoffMs = leftOf(method.retryAt - time, MAX_RETRY_MS);
+  const ended = queue.flatMap((one) => {
+    const why = KINDS[one.kind].canEnd && whyOver(chat, contact, method, one);
+    return why ? endedNotification(chat, contact, one, why) : [];
   });
-  const waiting = notifications.filter(({ isShown }) => !isShown);
-  const isUrgent = (one: PushNotification) => escalationIn(chat, subscriber.person, one) !== undefined;
-  const notification = waiting.find(isSecurityNotice) ?? waiting.find(isUrgent) ?? waiting[0];
-  const due: Due | undefined =
-    ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
-  const mayWait = due?.type === 'message' && !isSecurityNotice(due.notification);
-  const isUrgentPage = mayWait && isUrgent(due.notification);
-  const obeysPause = mayWait && !(isUrgentPage && allowsUrgent(chat, subscriber.person));
-  if (obeysPause && isPaused(chat.table(Settings).of(subscriber.person), time)) return { type: 'paused' };
-  const unreadMs = leftOf((notification?.time ?? 0) + UNREAD_MS - time, UNREAD_MS);
-  const heldMs = !mayWait || isUrgentPage ? 0 : isMailMethod(method) ? unreadMs : activeMs(chat, subscriber, time);
-  const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
-  return due && afterMs > 0 ? { type: 'later', afterMs } : due;
+  if (ended.length > 0) return after(backoffMs, { type: 'withdraw', notifications: ended });
+
+  const waiting = queue.filter(({ isShown }) => !isShown);
+  const [first] = waiting.toSorted((a, b) => KINDS[a.kind].rank - KINDS[b.kind].rank);
+  if (!first) return undefined;
+  const { heldBy } = KINDS[first.kind];
+  const obeysPause = heldBy === 'attention' || (heldBy === 'pause' && !allowsUrgent(chat, person));
+  if (obeysPause && isPaused(chat.table(Settings).of(person), time)) return { type: 'paused' };
+  const { sendsDigests } = rulesOf(method);
+  const unreadMs = sendsDigests ? leftOf(first.time + UNREAD_MS - time, UNREAD_MS) : activeMs(chat, contact, time);
+  const fitsDigest = ({ kind }: typeof first) => sendsDigests && kind !== 'page' && kind !== 'test';
+  const notifications = fitsDigest(first) ? waiting.filter(fitsDigest) : [first];
+  const waitMs = Math.max(backoffMs, heldBy === 'attention' ? unreadMs : 0);
+  return after(waitMs, { type: 'announce', kind: first.kind, notifications });
+}
+
+function after(afterMs: number, due: Due): Due {
+  return afterMs > 0 ? { type: 'later', afterMs } : due;
 }
 
 /** The urgent message for which this notification pages the person; undefined if it is an ordinary notification. */
-export function escalationIn(
-  chat: ChatState,
-  person: PersonKey,
-  notification: PushNotification,
-): UrgentMessage | undefined {
+function escalationIn(chat: ChatState, person: PersonKey, notification: QueuedNotification): UrgentMessage | undefined {
   return notification.isReminder ? undefined : escalationOf(chat, person, notification);
 }
 
 export function endedNotification(
   chat: ChatState,
-  { person }: Subscriber,
-  notification: PushNotification,
+  { person }: Contact,
+  notification: QueuedNotification,
   why: EndedNotification['why'],
 ): EndedNotification {
   const { room, index, position, time } = notification;
@@ -100,7 +128,7 @@ export function endedNotification(
  * room. A reminder ignores muting, and stops applying when it is removed. A page for an urgent message also stops
  * applying when the message is acknowledged or its sender is locked out.
  */
-export function isLost(chat: ChatState, actor: Actor, notification: PushNotification): boolean {
+export function isLost(chat: ChatState, actor: Actor, notification: QueuedNotification): boolean {
   const person = chat.people.get(actor.person) as Person;
   // Do not notify an account that is locked out, or a device that is unconfirmed. They can still have contact methods:
   // when an account is suspended after a theft, these are kept, so that they work again once the owner is confirmed.
@@ -112,16 +140,16 @@ export function isLost(chat: ChatState, actor: Actor, notification: PushNotifica
       !chat.table(Reminders).get(personalKey(person.key, notification))?.isDue
     );
   const { room } = notification;
-  const call = escalationIn(chat, person.key, notification);
+  const escalation = escalationIn(chat, person.key, notification);
   const isMuted = levelOf(person, room) === 'muted';
-  if (!call) return isMuted || !mayBePushed(chat, actor, notification);
+  if (!escalation) return isMuted || !mayBePushed(chat, actor, notification);
   const mayReadIt = isReachable(chat, person, room) && mayRead(chat, actor, room);
-  const isOver = call.state === 'acknowledged' || isLockedOut(chat, call.author);
+  const isOver = escalation.state === 'acknowledged' || isLockedOut(chat, escalation.author);
   return isOver || !mayReadIt || (isMuted && !allowsUrgent(chat, person.key));
 }
 
 /** For how many more milliseconds the person counts as active in a client. Ordinary pushes are held back for that long. */
-function activeMs(chat: ChatState, { active }: Subscriber, time: number): number {
+function activeMs(chat: ChatState, { active }: Contact, time: number): number {
   return active.on && chat.sessions.get(active.session)?.online ? leftOf(active.at + ACTIVE_MS - time, ACTIVE_MS) : 0;
 }
 
@@ -132,15 +160,16 @@ function leftOf(ms: number, maxMs: number): number {
 
 function whyOver(
   chat: ChatState,
-  { person: key, active }: Subscriber,
-  { form, device }: ContactMethod,
-  notification: PushNotification,
+  { person: key, active }: Contact,
+  method: ContactMethod,
+  notification: QueuedNotification,
 ): EndedNotification['why'] | undefined {
+  const { form, device } = method;
   const { time, isShown, isDeleted, isReminder } = notification;
   const isGone = isLost(chat, { person: key, device }, notification);
   // Reading an urgent message, or being active elsewhere, does not acknowledge it.
   if (escalationIn(chat, key, notification)) return isGone ? (isShown ? 'other' : 'quietly') : undefined;
-  if (form === 'mail') {
+  if (rulesOf(method).sendsDigests) {
     const isWanted =
       chat.table(MailSettings).of(key).unread && !hasRead(chat, chat.people.get(key) as Person, notification);
     return isDeleted || isGone || !isWanted ? 'quietly' : undefined;

@@ -1,10 +1,10 @@
 /** Hands mails to the mail server. nodemailer is loaded at the first use. */
 
 import type { NodemailerError } from 'nodemailer';
-import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { isLoopback } from '../net/client-addresses';
+import { MAX_PROBLEM_UNITS } from '../../../chat/values/mail';
+import { isLoopback } from '../../net/client-addresses';
+import type { MailServer, SendOutcome } from './mail';
 import type { MailMessage } from './mail-message';
-import type { MailServer, SendOutcome } from './mailer';
 
 /** The timeout for connecting to the mail server, and for each of its replies. */
 const TIMEOUT_MS = 20_000;
@@ -61,15 +61,15 @@ export class Smtp implements MailServer {
         headers: { 'Auto-Submitted': 'auto-generated', 'X-Auto-Response-Suppress': 'All' },
         signal: AbortSignal.timeout(DEADLINE_MS),
       });
-      return { result: 'accepted', problem: '' };
+      return { result: 'accepted', detail: '' };
     } catch (error) {
       const { code, command, response = '', responseCode = 500 } = error as NodemailerError;
-      const problem = this.describe(error as NodemailerError, to);
-      if (code !== 'EENVELOPE' && code !== 'EMESSAGE') return { result: 'unreachable', problem };
+      const detail = this.describe(error as NodemailerError, to);
+      if (code !== 'EENVELOPE' && code !== 'EMESSAGE') return { result: 'unavailable', detail };
       if (command === 'MAIL FROM' || (code === 'EENVELOPE' && GATEWAY_REFUSALS.some((answer) => answer.test(response))))
-        return { result: 'unreachable', problem, isGatewayRefused: true };
-      if (thread && RELAY_DENIED.test(response)) return { result: 'deferred', problem, isGatewayRefused: true };
-      return { result: responseCode < 500 ? 'deferred' : 'refused', problem };
+        return { result: 'unavailable', detail, isGatewayRefused: true };
+      if (thread && RELAY_DENIED.test(response)) return { result: 'unavailable', detail, isGatewayRefused: true };
+      return { result: responseCode < 500 ? 'retry' : 'rejected', detail };
     }
   }
 

@@ -1,10 +1,10 @@
 /**
  * The state of e-mail (ADR 82): each person's mail settings, the transactional mail that is waiting or was recently
  * sent, and the health of the mail server. A person's address and its queue of notifications are stored as a contact
- * method (push.ts). accounts/mail.ts has the commands.
+ * method (contact-methods.ts). accounts/mail.ts has the commands.
  */
 
-import { count, flag, type Of, oneOf, record, text, textTo } from '../../../lib/schema';
+import { count, flag, type Of, record, text, textTo } from '../../../lib/schema';
 import { EmailAddress } from '../../rules/identity-state';
 import { hasAccess } from '../../rules/visibility';
 import { Credentials } from '../../state/credentials';
@@ -14,7 +14,7 @@ import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MAILS_OF_ALL } from '../../values/limits';
 import { DELIVERY, MAIL_ADDRESS, Problem } from '../../values/mail';
-import { type ContactMethod, isMailMethod, Pushes, presentSender, setMailAddress } from './push';
+import { addContactMethod, type ContactMethod, contactMethodsOf, updateContactMethods } from './contact-methods';
 
 export const MailSettings = table('mailboxes', {
   row: record({
@@ -63,9 +63,6 @@ export const TransactionalMails = table('letters', {
   since: VERSION_0_5,
 });
 
-/** What a gateway reports about a mail. `skipped`: nothing was left to send. `deferred` and `unreachable` are tried again. */
-export const MailResult = oneOf(['accepted', 'skipped', 'refused', 'deferred', 'unreachable']);
-
 export const MailService = {
   ...singleRow(
     'mailService',
@@ -87,30 +84,14 @@ export const MailService = {
   since: VERSION_0_5,
 };
 
-/** The session of the gateway that sends notifications, if it has a mail server; otherwise ''. */
-export function presentMailer(state: ChatState): string {
-  const { session } = state.table(MailService).of();
-  return session === presentSender(state) ? session : '';
-}
-
-export const NO_MAILER = 'no running gateway has a mail server';
-
-/** Why no mail can be sent now; '' if it can. */
-export function mailProblem(state: ChatState): string {
-  return presentMailer(state) === '' ? NO_MAILER : state.table(MailService).of().problem;
-}
-
-/** A contact method counts as broken after this many failures in a row. */
-const BROKEN_AFTER_FAILURES = 3;
-
-/** Why a contact method counts as broken; '' if it works. */
-export function contactMethodProblem(state: ChatState, person: PersonKey, method: ContactMethod): string {
-  if (isMailMethod(method)) return mailProblem(state) || state.table(MailSettings).of(person).refusal;
-  return method.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
-}
-
 export function mailMethodOf(state: ChatState, person: PersonKey): ContactMethod | undefined {
-  return state.table(Pushes).get(person)?.subscriptions.find(isMailMethod);
+  return contactMethodsOf(state, person).find(({ form }) => form === 'mail');
+}
+
+/** Replaces a person's e-mail contact method by one with an empty queue. The address '' removes it. */
+function setMailAddress(state: ChatState, person: PersonKey, address: string): void {
+  updateContactMethods(state, person, (one) => (one.form === 'mail' ? undefined : one));
+  if (address !== '') addContactMethod(state, person, 'mail', address);
 }
 
 /**
@@ -142,7 +123,7 @@ export function onVerified(state: ChatState, person: PersonKey, verified: string
   const settings = state.table(MailSettings);
   settings.merge({ person, verified });
   const hasChosen = settings.of(person).setBy > 0;
-  const isNew = mailMethodOf(state, person)?.endpoint !== verified;
+  const isNew = mailMethodOf(state, person)?.address !== verified;
   if (isOriginal && isNew && !hasChosen && state.table(MailService).of().session !== '')
     setMailMethod(state, person, verified, 0);
 }

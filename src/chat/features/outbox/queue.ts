@@ -1,0 +1,180 @@
+/** Adds notifications to the queues of contact methods, and removes them when a gateway has reported an attempt. */
+
+import { backoff } from '../../../lib/backoff';
+import { count, flag, listOf, type Of, record, type ValuesOf } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import { escalationOf } from '../../rules/escalations';
+import { trustedGroupOf } from '../../rules/paging-rights';
+import { isSecurityNoticeOn } from '../../rules/security-notices';
+import { PagingCards } from '../../state/paging';
+import type { ChatState } from '../../state/state';
+import type { MessageId } from '../../state/table';
+import { VERSION_0_5 } from '../../values/cluster';
+import type { PersonKey } from '../../values/ids';
+import { type AttemptResult, CHANNELS, type ChannelName } from '../../values/outbox';
+import {
+  type ContactMethod,
+  MAX_NOTIFICATIONS,
+  methodNumbered,
+  NOTIFIED_MESSAGE,
+  type NotifiedMessage,
+  type QueuedNotification,
+  rulesOf,
+  updateContactMethod,
+  updateContactMethods,
+} from './contact-methods';
+
+/** The maximum number of contact methods that one command may add a notification to. This bounds the command's work. */
+export const MAX_NOTIFIED = 256;
+/** How many notifications from one room a contact method keeps, the newest ones. */
+export const MAX_NOTIFICATIONS_OF_ROOM = 8;
+/** The initial backoff after a failed attempt. It doubles with each further failure. */
+const FIRST_RETRY_MS = 2000;
+export const MAX_RETRY_MS = 10 * 60_000;
+/** The longest backoff while a page waits to be sent. */
+const MAX_PAGE_RETRY_MS = 30_000;
+/**
+ * After this many consecutive failures, which take about a day, a contact method's pending notifications are dropped.
+ */
+const MAX_FAILURES = 150;
+
+/**
+ * A notification to add, or with `isDeleted` to withdraw because its message was deleted. `to` has the numbers of the
+ * contact methods.
+ */
+export const NEW_NOTIFICATION = { ...NOTIFIED_MESSAGE, isDeleted: flag, to: listOf(count, MAX_NOTIFIED) };
+
+/**
+ * Identifies a notification in a queue. All pages for one message have the same position, and a newer page may replace
+ * one that is being sent, so the time is needed too. The time 0 matches any.
+ */
+export const QueueEntry = record({ position: count, time: count });
+export type QueueEntry = Of<typeof QueueEntry>;
+
+export function isListed(entries: readonly QueueEntry[], { position, time }: QueueEntry): boolean {
+  return entries.some((one) => one.position === position && (one.time === 0 || one.time === time));
+}
+
+// ---- Adding -------------------------------------------------------------------------------------------------------
+
+export function withNotification(
+  state: ChatState,
+  method: ContactMethod,
+  added: ValuesOf<typeof NEW_NOTIFICATION>,
+): ContactMethod {
+  const { room, index, position, time, isDeleted } = added;
+  const { notifications: before, through } = method;
+  if (isDeleted)
+    return {
+      ...method,
+      notifications: before.map((one) => (one.position === position ? { ...one, isDeleted } : one)),
+    };
+  if (position <= through) return method;
+  return { ...enqueued(state, method, { room, index, position, time }, false), through: position };
+}
+
+/**
+ * Queues a reminder for each of a person's contact methods whose channel carries reminders.
+ * @param message its `time` is when the reminder was due
+ */
+export function queueReminder(state: ChatState, person: PersonKey, message: NotifiedMessage): void {
+  updateContactMethods(state, person, (one) =>
+    rulesOf(one).carries.includes('reminder') ? enqueued(state, one, message, true) : one,
+  );
+}
+
+/**
+ * Queues a page or a test for each of a person's contact methods, and clears their backoff so that it is sent at once.
+ * @param message its `time` is that of the escalation's step, or of the test
+ * @param except the number of a contact method to leave out
+ */
+export function queuePage(state: ChatState, person: PersonKey, message: NotifiedMessage, except = 0): void {
+  updateContactMethods(state, person, (one) =>
+    one.number === except ? one : { ...enqueued(state, one, message, false), retryAt: 0 },
+  );
+}
+
+/** Queues a person's unsent pages for a deleted card again, for the card that replaces it. */
+export function movePages(
+  state: ChatState,
+  person: PersonKey,
+  from: MessageId,
+  to: Omit<NotifiedMessage, 'time'>,
+): void {
+  const isUnsent = ({ room, index, isShown }: QueuedNotification) =>
+    room === from.room && index === from.index && !isShown;
+  updateContactMethods(state, person, (one) => {
+    const page = one.notifications.find(isUnsent);
+    return page ? enqueued(state, one, { ...to, time: page.time }, false) : one;
+  });
+}
+
+/** Whether a notification is an unsent page of Synod or of a trusted webhook. No other message may displace it (ADR 100). */
+export function isTrustedPage(state: ChatState, notification: QueuedNotification): boolean {
+  const [card] = notification.isShown ? [] : state.table(PagingCards).ofMessage(notification);
+  if (card?.paged?.carrier !== notification.index || card.unowned === 0) return false;
+  return card.author === 0 || trustedGroupOf(state, card.author) !== undefined;
+}
+
+function enqueued(
+  state: ChatState,
+  method: ContactMethod,
+  message: NotifiedMessage,
+  isReminder: boolean,
+): ContactMethod {
+  const { room, position } = message;
+  const before = method.notifications.filter((one) => one.position !== position);
+  // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
+  const others = before.filter((one) => !isTrustedPage(state, one));
+  const ofRoom = others.filter((one) => one.room === room);
+  const ofAll = before.length < MAX_NOTIFICATIONS ? [] : others.length > 0 ? others : before;
+  const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : ofAll;
+  const isOrdinary = (one: QueuedNotification) => {
+    const { person = '' } = methodNumbered(state, method.number) ?? {};
+    return !isSecurityNoticeOn(state, { person, device: method.device }, one) && !escalationOf(state, person, one);
+  };
+  const dropped = crowd.find(({ isShown }) => isShown) ?? crowd.find(isOrdinary) ?? crowd.at(-1);
+  const notification = { ...message, isShown: false, isDeleted: false, isReminder };
+  return { ...method, notifications: [...before.filter((one) => one !== dropped), notification] };
+}
+
+// ---- Removing -----------------------------------------------------------------------------------------------------
+
+/** An attempt as it concerns a queue. `sent` are the notifications that it has announced, and `ended` those that it has withdrawn. */
+export interface QueueUpdate {
+  readonly channel: ChannelName;
+  readonly result: AttemptResult;
+  readonly sent: readonly QueueEntry[];
+  readonly ended: readonly QueueEntry[];
+}
+
+/** Applies an attempt to the queue and the backoff of a person's contact method. */
+export function updateQueue({ state, time }: Application, person: PersonKey, number: number, update: QueueUpdate) {
+  const { result, sent, ended } = update;
+  const isDismissal = sent.length === 0 && ended.length > 0;
+  const isPaging = (one: QueuedNotification) => !one.isShown && escalationOf(state, person, one)?.state === 'waiting';
+  // A dismissal proves nothing about the address, because many need no request.
+  const hasWorked = (result === 'accepted' && !isDismissal) || !state.isEnabled(VERSION_0_5);
+  updateContactMethod(state, number, (method) => {
+    const { failures, notifications } = method;
+    if (result === 'ended') return undefined;
+    if (result !== 'retry' && result !== 'unavailable')
+      return { ...method, failures: hasWorked ? 0 : failures, retryAt: 0, notifications: remaining(method, update) };
+    if (failures >= MAX_FAILURES) return { ...method, failures: 0, retryAt: 0, notifications: [] };
+    const maxRetryMs = notifications.some(isPaging) ? MAX_PAGE_RETRY_MS : MAX_RETRY_MS;
+    return { ...method, failures: failures + 1, retryAt: time + backoff(FIRST_RETRY_MS, maxRetryMs, failures) };
+  });
+}
+
+/** Returns a contact method's queue after an attempt that is not repeated. */
+function remaining(
+  method: ContactMethod,
+  { channel, result, sent, ended }: QueueUpdate,
+): readonly QueuedNotification[] {
+  const staysShown = result === 'accepted' && CHANNELS[channel].withdraws;
+  return method.notifications.flatMap((one) => {
+    if (isListed(ended, one)) return [];
+    if (!isListed(sent, one)) return one;
+    return staysShown ? { ...one, isShown: true } : [];
+  });
+}

@@ -1,0 +1,225 @@
+/**
+ * Sends the notifications of the outbox (ADR 46, 101). Every gateway with the shared gateway secret runs an `OutboxSender`.
+ * One of them sends each channel, and the others stand by. All durable state is in the log; the sender itself only tracks
+ * the attempts in flight.
+ *
+ *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ send ──▶ report the attempt to the log ──▶ poll …
+ */
+
+import { hashOfCode } from '../../chat/values/codes';
+import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
+import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../chat/values/outbox';
+import { clipped } from '../../chat/values/text';
+import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
+import type { Client } from '../../client/session/client';
+import type { ErrorEvent } from '../../client/session/events';
+import { codeOfBytes } from '../../client/session/invitations';
+import type { QueryReply, SingleQuery } from '../../client/session/queries';
+import type { Logger } from '../../lib/log';
+import { type Cancel, type Machine, settledWithin, Timer } from '../../lib/machine';
+import { Throttle } from '../../lib/rate';
+import { type DueNotification, type InFlight, type OutboxAnswer, statusOf } from '../../protocol/wire/outbox';
+import { downgradeReport, downgradeRequest, upgradeAnswer } from '../../protocol/wire/outbox-of-0.5';
+import { SECRET_CHARS } from '../../protocol/wire/proof';
+import { type Channel, type Outcome, SKIPPED } from '../channels/channel';
+import { ChannelMonitor } from './channel-monitor';
+
+export interface SenderOptions {
+  readonly connect: (hooks: SessionHooks & { readonly onPushesDue: () => void }) => Client;
+  /** The public key with which the Web Push channel signs. */
+  readonly vapid: string;
+  /** The channels that this gateway is configured for. */
+  readonly channels: { readonly 'web-push': Channel } & { readonly [Name in ChannelName]?: Channel | undefined };
+  /** Derives 32 secret bytes that are the same at every gateway, so that a mail that is sent twice contains the same code. */
+  readonly derive: (purpose: string) => Uint8Array;
+  readonly machine: Pick<Machine, 'clock' | 'timers'>;
+  readonly log: Logger;
+}
+
+/** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
+const MIN_POLL_INTERVAL_MS = 50;
+/** After this many events that notify nobody, the gateway saves its log position, so that a gateway taking over need not rescan them. */
+const UNSAVED_EVENTS = 2000;
+const ERROR_RETRY_MS = 5000;
+const CLOSE_TIMEOUT_MS = 1000;
+/** The minimum interval between warnings about failed attempts. */
+const WARN_MS = 60_000;
+/** After a server has refused the poll of 0.6.0, the gateway polls and reports as 0.5.0 does for this long. */
+const OLD_PROTOCOL_MS = 10_000;
+
+export class OutboxSender {
+  /** Whether anybody may have a contact method. True until the first poll says otherwise. */
+  isInUse = true;
+  private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
+  private readonly monitors = new Map<ChannelName, ChannelMonitor>();
+  private readonly timer: Timer;
+  private readonly inFlight = new Map<number, InFlight>();
+  /** The log position up to which chat events have been checked for notifications to send. */
+  private after = 0;
+  private isQuerying = false;
+  /** Whether another poll is needed, because something changed after the last poll was sent. */
+  private isStale = false;
+  private isSending = false;
+  private cancelRetry: Cancel = () => {};
+  private cancelQuery: Cancel = () => {};
+  private sentMs = Number.NEGATIVE_INFINITY;
+  private oldProtocolUntilMs = Number.NEGATIVE_INFINITY;
+  private readonly warnings = new Throttle(WARN_MS);
+
+  constructor(private readonly options: SenderOptions) {
+    this.timer = new Timer(options.machine, () => void this.poll());
+    this.open();
+  }
+
+  get vapid(): string {
+    return this.options.vapid;
+  }
+
+  /** Closes the session, so that another gateway can take over as the sender at once. */
+  async close(): Promise<void> {
+    const { connection } = this;
+    this.connection = undefined;
+    for (const monitor of this.monitors.values()) monitor.close();
+    this.timer.clear();
+    this.cancelRetry();
+    this.cancelQuery();
+    if (connection) await settledWithin(CLOSE_TIMEOUT_MS, connection.session.close(), this.options.machine);
+    connection?.session.drop();
+  }
+
+  private open(): void {
+    const onPushesDue = () => this.querySoon();
+    let client!: Client;
+    const connect = (hooks: SessionHooks) => {
+      client = this.options.connect({ ...hooks, onPushesDue });
+      return client;
+    };
+    const session: ChatSession = new ChatSession(connect, {
+      onEvent: ({ type }) => {
+        if (this.connection?.session !== session) return;
+        if (type === 'ended') this.onRefused();
+        if (type === 'outage') this.querySoon();
+        if (type !== 'welcome') return;
+        // Forget the saved log position, because the cluster may have been restored from a backup since the last session.
+        this.after = 0;
+        this.querySoon();
+      },
+    });
+    this.connection = { session, client };
+    for (const name of CHANNEL_NAMES) {
+      const channel = this.options.channels[name];
+      if (channel) this.monitors.set(name, new ChannelMonitor(name, channel, this.options, onPushesDue));
+    }
+  }
+
+  private onRefused(): void {
+    void this.close();
+    this.cancelRetry = this.options.machine.timers.after(ERROR_RETRY_MS, () => this.open());
+  }
+
+  private querySoon(afterMs = 0): void {
+    this.isStale ||= afterMs === 0;
+    const pauseMs = this.sentMs + MIN_POLL_INTERVAL_MS - this.options.machine.clock.monotonicMs();
+    if (this.connection && !this.isQuerying) this.timer.within(Math.max(afterMs, pauseMs));
+  }
+
+  private async poll(): Promise<void> {
+    const { connection, after } = this;
+    if (!connection) return;
+    this.isQuerying = true;
+    this.isStale = false;
+    this.sentMs = this.options.machine.clock.monotonicMs();
+    const isOld = this.sentMs < this.oldProtocolUntilMs;
+    const request = {
+      type: 'outbox',
+      after,
+      channels: [...this.monitors.keys()],
+      inFlight: [...this.inFlight.values()],
+    } as const;
+    const reply = await this.query(connection.client, isOld ? downgradeRequest(request) : request);
+    const answer = reply?.type === 'pushes' || reply?.type === 'mails' ? upgradeAnswer(reply) : reply;
+    let againMs = answer?.type === 'outbox' ? await this.onAnswer(connection.session, answer, isOld) : ERROR_RETRY_MS;
+    if (isOld) againMs = Math.min(againMs ?? OLD_PROTOCOL_MS, OLD_PROTOCOL_MS);
+    this.isQuerying = false;
+    const code = answer?.type === 'error' && answer.code;
+    if (code === 'upgrading') this.oldProtocolUntilMs = this.options.machine.clock.monotonicMs() + OLD_PROTOCOL_MS;
+    if (code === 'not-allowed') this.onRefused();
+    else if (this.isStale || code === 'upgrading') this.querySoon();
+    else if (againMs !== undefined) this.querySoon(againMs);
+  }
+
+  /** @returns the reply; undefined if the sender was closed meanwhile */
+  private query(client: Client, request: SingleQuery): Promise<QueryReply | ErrorEvent | undefined> {
+    return new Promise((resolve) => {
+      this.cancelQuery = () => resolve(undefined);
+      client.queryQuietly(request, resolve);
+    });
+  }
+
+  /**
+   * Handles the answer to a poll.
+   * @param isOld whether the servers take only the commands of 0.5.0
+   * @returns milliseconds until the next poll; undefined to poll only when `onPushesDue` is called
+   */
+  private async onAnswer(session: ChatSession, answer: OutboxAnswer, isOld: boolean): Promise<number | undefined> {
+    const { notifications, through, saved } = answer;
+    const { vapid, log } = this.options;
+    const { sender } = statusOf(answer, 'web-push');
+    this.isInUse = answer.isInUse;
+    for (const notification of answer.due) void this.attempt(session, notification, isOld);
+    if (sender === 'you' && !this.isSending) log.info('this gateway now sends the pushes of the cluster');
+    this.isSending = sender === 'you';
+    if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
+    this.offerChannels(session, answer, isOld);
+    if (sender === 'another') return answer.againMs;
+    const posts = notifications.map((notification) => session.post({ type: 'add-notification', ...notification }));
+    // If a notification was not committed, as when another gateway briefly took over, poll again from the same log position.
+    if ((await Promise.all(posts)).some(({ type }) => type !== 'ack')) return 0;
+    this.after = through;
+    if (notifications.length > 0 || (answer.isInUse && through - saved >= UNSAVED_EVENTS))
+      void session.post({ type: 'send-pushes', vapid, position: through });
+    return answer.againMs;
+  }
+
+  /** Offers to send the channels that need a sender. The servers trigger the next poll themselves if that changes anything. */
+  private offerChannels(session: ChatSession, answer: OutboxAnswer, isOld: boolean): void {
+    for (const [channel, monitor] of this.monitors) {
+      const { problem } = monitor;
+      if (channel === 'web-push' || !monitor.shouldOffer(statusOf(answer, channel))) continue;
+      if (!isOld) void session.post({ type: 'offer-channel', channel, problem });
+      else if (channel === 'mail') void session.post({ type: 'send-mail', problem });
+    }
+  }
+
+  private async attempt(session: ChatSession, notification: DueNotification, isOld: boolean): Promise<void> {
+    const { channel, id, person, kind, sent } = notification;
+    this.inFlight.set(id, { channel, id, person });
+    const { result, detail: answered, ended: handled } = await this.send(session, notification);
+    const detail = clipped(answered, MAX_PROBLEM_UNITS);
+    const ended = notification.ended
+      .filter(({ position }) => handled?.includes(position) ?? true)
+      .map(({ position, time }) => ({ position, time }));
+    const report = { type: 'report-attempt', channel, id, result, detail, sent, ended } as const;
+    await session.post(isOld ? downgradeReport(report, kind) : report);
+    this.inFlight.delete(id);
+    this.querySoon();
+  }
+
+  private async send(session: ChatSession, notification: DueNotification): Promise<Outcome> {
+    const { derive, machine, log } = this.options;
+    const { id, kind, address, channel, nick, invitation } = notification;
+    const monitor = this.monitors.get(channel) as ChannelMonitor;
+    const length = kind === 'invitation' ? SECRET_CHARS.link : kind === 'code' ? SECRET_CHARS.mailCode : 0;
+    const code = length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
+    if (code && (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;
+    // A channel's modules are loaded at its first use, which can fail.
+    const outcome = await monitor.channel
+      .send({ ...notification, code })
+      .catch((error): Outcome => ({ result: 'retry', detail: String(error) }));
+    monitor.onOutcome(outcome);
+    const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
+    if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
+      log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);
+    return outcome;
+  }
+}
