@@ -13,6 +13,7 @@
  * as one of them, its *carrier*, and names or counts the others. All times are paging times (state/paging.ts).
  */
 
+import { lowest } from '../../../lib/binary-search';
 import type { AlertEscalation, PagingCard } from '../../state/paging';
 import { SEVERITIES, TEST_KEY } from '../../values/alerts';
 import { HOUR_MS, MINUTE_MS, PROMPT_PAGES, URGENT_REPEAT_MS } from '../../values/limits';
@@ -51,9 +52,15 @@ export function isRepetition({ paged }: PagingCard): boolean {
   return paged !== undefined && paged.lastAt - paged.firstAt < HOUR_MS;
 }
 
+/** Finds one of a situation's cards. This runs for each of them, and a member can leave hundreds waiting, so it must not scan them. */
+export function cardWithIndex(cards: Situation['cards'], index: number): PagingCard | undefined {
+  const card = cards[lowest(cards.length, (at) => (cards[at] as PagingCard).index >= index)];
+  return card?.index === index ? card : undefined;
+}
+
 /** Whether a card has paged, and the card that carried that page still stands for it. */
-export function isCarried({ paged }: PagingCard, cards: readonly PagingCard[]): boolean {
-  return cards.some((one) => paged && one.index === paged.carrier && one.paged?.carrier === one.index);
+export function isCarried({ paged }: PagingCard, cards: Situation['cards']): boolean {
+  return paged !== undefined && cardWithIndex(cards, paged.carrier)?.paged?.carrier === paged.carrier;
 }
 
 /** Returns when the first page that nobody has answered was sent. The fallback groups are timed from it. */

@@ -44,7 +44,16 @@ import {
   reachesSomebody,
   recipientIn,
 } from './coverage';
-import { decide, dueAtOf, escalationStart, isCarried, isRepetition, NO_HISTORY, type Page } from './decision';
+import {
+  cardWithIndex,
+  decide,
+  dueAtOf,
+  escalationStart,
+  isCarried,
+  isRepetition,
+  NO_HISTORY,
+  type Page,
+} from './decision';
 import { hasOwned } from './ownership';
 import { announce, hasAllowance, inTurns, saveUrgent, useAllowance } from './urgent-state';
 
@@ -256,7 +265,7 @@ function stateOf(state: ChatState, card: PagingCard, facts: Facts | undefined): 
   if (unowned === 0 && owner && hasOwned(state, card, 'info')) return ownedBy(owner.person, owner.snoozedUntil);
   if (unowned === 0) return shown === '' || shown.startsWith('acknowledged') ? undefined : { state: 'resolved' };
   if (snooze) return ownedBy(snooze.person, snooze.until);
-  if (!facts?.cards.some((one) => one.index === index)) return undefined;
+  if (!facts || !cardWithIndex(facts.cards, index)) return undefined;
   const carrier = isCarried(card, facts.cards) ? paged?.carrier : undefined;
   if (carrier !== undefined && carrier !== index) return { state: 'held', carrier };
   // Clients ring when a card begins to wait. So an alert that has ended and returned is held until its next page.
