@@ -1,3 +1,7 @@
+import { NEW_TOKEN_ADVICE } from '../../config/keys/token';
+
+const BAD_TOKEN = 'the token is wrong, or was replaced or revoked; ask its owner or an admin to renew it';
+
 /**
  * The class of all errors of this library. `code` is one of these:
  *
@@ -29,6 +33,6 @@ export class SynodError extends Error {
 /** @internal Converts a session's error event to a `SynodError`. */
 export function errorOf({ code, message }: { readonly code: string; readonly message: string }): SynodError {
   // A token is sent as an invitation code, and the library sends no other invitation codes, so `bad-code` means a bad token.
-  if (code === 'bad-code') return new SynodError('bad-token', 'the token is wrong, or was replaced or revoked');
+  if (code === 'bad-code') return new SynodError('bad-token', BAD_TOKEN + NEW_TOKEN_ADVICE);
   return new SynodError(code === 'ended' ? 'closed' : code, message);
 }

@@ -1,8 +1,10 @@
 /** Tests the errors of `connect`. e2e/library.test.ts tests it against a real cluster. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type ConnectOptions, connect } from '../../../../src/client/library';
+import { errorOf } from '../../../../src/client/library/error';
 import { writeKeyFile } from '../../../../src/config/keys/key-file';
 import { newKeyPair } from '../../../../src/protocol/transport/security';
 import { freePorts } from '../../../support/harness/ports';
@@ -52,4 +54,11 @@ test('an AbortSignal cancels connect()', async () => {
   stop.abort('no time');
   await expect(connecting).rejects.toMatchObject({ code: 'aborted', cause: 'no time' });
   await expect(connect({ key, identity, nick: 'bot', signal: stop.signal })).rejects.toMatchObject({ code: 'aborted' });
+});
+
+test('the error for a refused token says what to do, also if a server of 0.5.0 has refused it', () => {
+  expect(errorOf({ code: 'bad-code', message: '' })).toMatchObject({
+    code: 'bad-token',
+    message: expect.stringMatching(/ask its owner or an admin to renew it.*use it once with the HTTP API/),
+  });
 });
