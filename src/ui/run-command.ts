@@ -21,6 +21,7 @@ import type { ByName } from '../chat/values/room-address';
 import { utf8Length } from '../chat/values/text';
 import { type Action, say, type WindowCommand } from '../client/commands/actions';
 import { helpLines, parseInput } from '../client/commands/input';
+import { testAlertConfirmation } from '../client/commands/on-call';
 import { effectOf, NO_DISK_EVENT_LISTED, reviewBefore } from '../client/commands/people';
 import { withStatusEnd } from '../client/commands/settings';
 import type { MessageCommand } from '../client/commands/table';
@@ -371,7 +372,7 @@ function confirmationOf(model: ChatModel, command: ByName<Command>): string | Qu
   if (command.type === 'snooze')
     return snoozeConfirmation(`message ${command.index} in ${roomLabel(command.room)}`, command.minutes);
   if (command.type === 'snooze-webhook') return snoozeConfirmation(String(command.nick), command.minutes);
-  if (command.type === 'test-alert') return `a test alert of ${command.nick} is firing until somebody acknowledges it`;
+  if (command.type === 'test-alert') return testAlertConfirmation(String(command.nick));
   if (command.type === 'set-alert-expiry') return queryOf('coverage', { nick: command.nick });
   if (command.type === 'set-health-group')
     return `Synod's own problems now page ${command.group ? `@${command.group} in this room` : 'the admins'}`;

@@ -3,7 +3,7 @@ import { queryOf } from '../../chat/api/queries';
 import type { Severity } from '../../chat/values/alerts';
 import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
-import { parseMinutes } from '../../client/commands/on-call';
+import { parseMinutes, testAlertConfirmation } from '../../client/commands/on-call';
 import type { InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
 import { dateOf, parseInterval } from '../../client/text/dates';
@@ -134,7 +134,7 @@ export function snooze(nick: string, length: string, flags: SessionFlags): Promi
 export function test(nick: string, flags: SessionFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'test-alert', nick }));
-    printResult(flags, { nick }, `a test alert of ${nick} is firing until somebody acknowledges it`);
+    printResult(flags, { nick }, testAlertConfirmation(nick));
   });
 }
 

@@ -117,3 +117,7 @@ function changeGroup(group: string, [verb, ...nicks]: readonly string[]): Action
     return needs('group NAME fallback', `a delay from 1 to ${MAX_FALLBACK_MINUTES} minutes`);
   return post({ type: 'set-group-fallback', group, fallback: fallback === 'off' ? '' : fallback, afterMinutes });
 }
+
+export function testAlertConfirmation(nick: string): string {
+  return `a test alert of ${nick} is firing until somebody acknowledges it`;
+}

@@ -5,6 +5,7 @@ import type { RowOf } from '../../chat/api/queries';
 import { formatLevel } from '../../chat/values/coverage';
 import { MINUTE_MS } from '../../chat/values/limits';
 import { NOTICE_SENDER_NICK } from '../../chat/values/names';
+import { testAlertConfirmation } from '../../client/commands/on-call';
 import { formatDuration } from '../../lib/format';
 import { sentence } from '../core/notice-text';
 import { SNOOZE_LENGTHS } from '../view/snooze-lengths';
@@ -38,7 +39,7 @@ export function WebhookPaging({ nick, person }: { nick: string; person: number }
         })}
         <Form
           label="Send a test alert"
-          done="The test alert is firing until somebody acknowledges it."
+          done={sentence(testAlertConfirmation(nick))}
           action={() => requests.post({ type: 'test-alert', nick: person })}
         >
           <Summary title="Test" detail="It pages these people like a real alert" />
