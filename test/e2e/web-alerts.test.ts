@@ -8,6 +8,11 @@ import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say
 
 const AT_END = `(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - scrollTop - clientHeight < 8)(
   document.querySelector('.room .messages'))`;
+/** A script that does what the service worker does when somebody acknowledges in an outdated notification of message 5. */
+const PRESS_OUTDATED_NOTIFICATION = `caches.open('acknowledgements').then(async (cache) => {
+  await cache.put('tag', Response.json({ room: 'lobby', index: 5, revision: 1, time: Date.now() }));
+  navigator.serviceWorker.dispatchEvent(new MessageEvent('message', { data: 'acknowledge' }));
+})`;
 
 testPage(
   'an alert is one card that counts repetitions, pages a group, can be snoozed, and shrinks when it is resolved',
@@ -62,6 +67,8 @@ testPage(
     const third = { key: 'db-3', severity: 'critical' };
     await send('alert', { alerts: [...disks, third], card: { title: 'Disk full', text: 'Less than 1 % is free.' } });
     await sees(ann, /not acknowledged; pages at/);
+    await ann.evaluate(PRESS_OUTDATED_NOTIFICATION);
+    await sees(ann, /Not acknowledged: message 5 has changed/, '.toasts');
     await press(card, 'Acknowledge');
     await sees(ann, /acknowledged by ann/);
     await press(card, 'Snooze: Disk full');

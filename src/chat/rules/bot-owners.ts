@@ -11,8 +11,10 @@ import type { ChatState } from '../state/state';
 import { asPerson } from '../values/actor';
 import { type PersonKey, withoutCommand } from '../values/ids';
 import type { Application, Author } from './application';
+import { tell } from './notices';
+import { refuseAlertsIn, trustedGroupOf } from './paging-rights';
 import { refuseInRoom } from './preconditions';
-import { mayOwnerRead, mayRead } from './visibility';
+import { isLockedOut, mayOwnerRead, mayRead } from './visibility';
 
 /** When one command removes many bots from rooms, at most this many get a leave event. The others leave silently. */
 export const MAX_BOT_LEAVE_EVENTS = 512;
@@ -72,6 +74,27 @@ export function workingBotsOf(state: ChatState, owner: PersonKey): readonly Pers
   return ownedBy(state, owner).filter((one) => isWorkingBot(state, one));
 }
 
+/**
+ * Passes a person's trusted webhooks to an admin, because the person is leaving their room or the chat. A bot stays with
+ * its owner, because its token could read the room.
+ * @param room the key of the room that the person leaves; undefined if they leave the chat
+ */
+export function handOverWebhooks(application: Application, owner: Person, room?: string): void {
+  const { state } = application;
+  const admins = [...state.admins].sort().map((key) => state.people.get(key) as Person);
+  const heir = admins.find(({ key, number }) => key !== owner.key && !isLockedOut(state, number));
+  if (!heir) return;
+  for (const { key, nick, number, role, rooms } of ownedBy(state, owner.key)) {
+    if (role !== 'webhook' || !trustedGroupOf(state, number) || (room !== undefined && !rooms.has(room))) continue;
+    state.updatePerson(state.editPerson(key), { inviter: heir.key });
+    tell(
+      application,
+      heir.key,
+      `You now own the webhook ${nick}, so that its pages go on. ${owner.nick} has left, but still knows its URL: enter /webhook renew ${nick}, and give its monitor the new one.`,
+    );
+  }
+}
+
 /** The keys of the rooms that these people are in, sorted. */
 export function roomsOfAll(people: readonly Person[]): readonly string[] {
   return [...new Set(people.flatMap(({ rooms }) => [...rooms.keys()]))].sort();
@@ -82,13 +105,14 @@ export function roomsOfAll(people: readonly Person[]): readonly string[] {
  * would mistake the absence of alerts for good news.
  * @param why the reason, which is appended to a notice such as `The webhook pager has stopped working: `
  * @param roomsOf the keys of the rooms to notify about a bot; by default all rooms that it is in
+ * @param isMuting whether they have only lost the right to post, which may leave their alerts working
  */
 export function announceStopped(
   application: Application,
   by: Author,
   bots: readonly Person[],
   why: (bot: Person) => string,
-  roomsOf = allRoomsOf,
+  { roomsOf = allRoomsOf, isMuting = false } = {},
 ): void {
   const { state } = application;
   const byRoom = new Map<string, Person[]>();
@@ -98,9 +122,11 @@ export function announceStopped(
   for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
     const hasGuests = application.hasGuests(state.editRoom(room));
     // Keep this wording: `withoutCauses` matches it to hide the reason from guests.
-    const sentences = stopped
-      .slice(0, MAX_ANNOUNCED_BOTS)
-      .map((bot) => `The ${bot.role} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`);
+    const sentenceOf = (bot: Person) =>
+      isMuting && !refuseAlertsIn(state, state.editRoom(room), asPerson(bot.key))
+        ? `The ${bot.role} ${bot.nick} may now post only alerts. They go on until an admin turns its paging off.`
+        : `The ${bot.role} ${bot.nick} has stopped working${hasGuests ? '' : `: ${why(bot)}`}.`;
+    const sentences = stopped.slice(0, MAX_ANNOUNCED_BOTS).map(sentenceOf);
     if (stopped.length > sentences.length)
       sentences.push(`${stopped.length - sentences.length} more have stopped, too.`);
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;
@@ -123,7 +149,7 @@ export function watchForMuting(
   const bots = accounts.filter((one) => isWorkingBot(state, one));
   const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
   const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];
-  return (by, why) => announceStopped(application, by, bots, () => why, mutedIn);
+  return (by, why) => announceStopped(application, by, bots, () => why, { roomsOf: mutedIn, isMuting: true });
 }
 
 function allRoomsOf({ rooms }: Person): readonly string[] {

@@ -18,11 +18,10 @@ import { VERSION_0_6 } from '../values/cluster';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import { type Refusal, refuse } from '../values/refusals';
 import type { Application } from './application';
-import { ownedBy } from './bot-owners';
 import { OwnBudgets } from './budgets';
 import { tell } from './notices';
-import { mayStartMessages } from './preconditions';
-import { isLockedOut, maySeeGroups } from './visibility';
+import { mayStartMessages, refuseInRoom } from './preconditions';
+import { maySeeGroups } from './visibility';
 
 /** Whether somebody may change a group's members, and make a webhook page it. */
 export function mayManageGroup(state: ChatState, actor: Actor, group: UserGroup): boolean {
@@ -43,6 +42,16 @@ export function trustedGroupOf(state: ChatState, author: number): UserGroup | un
   const rule = state.isEnabled(VERSION_0_6) ? state.table(AlertGroups).get(String(author)) : undefined;
   const isTrusted = author === 0 || state.table(OwnBudgets).has(state.personNumbered(author)?.key ?? '');
   return rule && isTrusted ? groupNumbered(state, rule.group) : undefined;
+}
+
+/**
+ * Like `refuseInRoom`, for alerts and heartbeats. Silencing a trusted webhook or its owner does not stop those, because a
+ * moderator could otherwise end pages that only an admin or a manager may turn off.
+ */
+export function refuseAlertsIn(state: ChatState, room: Room, actor: Actor): Refusal | undefined {
+  const { number } = state.people.get(actor.person) as Person;
+  const isOpen = !room.options.includes('archived') && mayStartMessages(state, room, actor);
+  return isOpen && trustedGroupOf(state, number) ? undefined : refuseInRoom(state, room, actor);
 }
 
 /** Refuses somebody who may not change how a trusted webhook pages. Its owner alone may not. */
@@ -179,25 +188,4 @@ export function onCallFor(state: ChatState, author: number): readonly Person[] {
 /** Tells the members of a trusted webhook's group of a change that somebody else has made to its pages. */
 export function tellOnCall(application: Application, author: number, by: Person, text: string): void {
   for (const { key } of onCallFor(application.state, author)) if (key !== by.key) tell(application, key, text);
-}
-
-/**
- * Passes a person's trusted webhooks to an admin, because the person is leaving their room or the chat. A bot stays with
- * its owner, because its token could read the room.
- * @param room the key of the room that the person leaves; undefined if they leave the chat
- */
-export function handOverWebhooks(application: Application, owner: Person, room?: string): void {
-  const { state } = application;
-  const admins = [...state.admins].sort().map((key) => state.people.get(key) as Person);
-  const heir = admins.find(({ key, number }) => key !== owner.key && !isLockedOut(state, number));
-  if (!heir) return;
-  for (const { key, nick, number, role, rooms } of ownedBy(state, owner.key)) {
-    if (role !== 'webhook' || !trustedGroupOf(state, number) || (room !== undefined && !rooms.has(room))) continue;
-    state.updatePerson(state.editPerson(key), { inviter: heir.key });
-    tell(
-      application,
-      heir.key,
-      `You now own the webhook ${nick}, so that its pages go on. ${owner.nick} has left, but still knows its URL: enter /webhook renew ${nick}, and give its monitor the new one.`,
-    );
-  }
 }

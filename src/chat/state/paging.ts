@@ -152,8 +152,8 @@ export const PagingSettings = table('pagingSettings', {
     author: count,
     /** How long an acknowledgement lasts at least. */
     expiryMinutes: count,
-    /** The maintenance window: who has set it, and its end. */
-    snooze: optional(record({ person: count, until: count })),
+    /** The maintenance window: who has last set it, its start and its end. */
+    snooze: optional(record({ person: count, since: count, until: count })),
     /**
      * The key of a room in which the sender is meant to page. For Synod itself, it is the only such room. For a trusted
      * bot, it is the last room from which the bot was removed, which is a gap until the bot returns or its group is set again.

@@ -326,7 +326,8 @@ export const REFUSAL_TEXTS = {
   'no-such-message': {
     'not-an-alert': (index: number) => `message ${index} is not an open alert`,
     'alert-pages-nobody': (index: number) => `message ${index} has no open alert that pages anybody`,
-    'card-has-changed': (index: number) => `message ${index} has changed; look at it again, and then snooze it`,
+    'card-has-changed': (index: number) =>
+      `message ${index} has changed; look at it again, and then acknowledge or snooze it`,
     'not-urgent': (index: number) => `message ${index} is not an urgent message that can be acknowledged`,
     'message-deleted': (index: number, room: string) => `message ${index} of ${room} was deleted`,
     'not-kept-for-later': () => 'you have not saved that message for later',
@@ -403,6 +404,7 @@ export const REFUSAL_TEXTS = {
     'only-people-acknowledge': () => 'bots and anonymous users cannot acknowledge the urgent messages of others',
     'only-people-resolve': () => 'bots and anonymous users cannot resolve the alerts of others',
     'alerts-need-room': () => 'alerts can go only to a room, not to a direct message',
+    'health-pages-need-room': (name: string) => `name the room in which Synod's own problems are to page @${name}`,
     'anonymous-alert': () => 'anonymous users cannot report alerts',
     'cards-for-bots': () => 'only bots and webhooks can post cards; post plain text instead',
     'alert-not-edited': () => 'an alert message cannot be edited; only the monitoring system that sent it updates it',

@@ -70,7 +70,8 @@ export function start(chat: Chat): void {
 function acknowledgeSaved(chat: Chat): void {
   const send = async (message: Pick<Note, 'room' | 'index' | 'revision'>) => {
     const outcome = await chat.requests.post(acknowledgementOf(message, message.revision));
-    if (outcome.type === 'error') chat.act((model) => errorNotice(model, `not acknowledged: ${outcome.message}`));
+    // The error stays on the screen, because the user has pressed a notification's button, and may look at this tab only later.
+    if (outcome.type === 'error') chat.toasts.add(`Not acknowledged: ${outcome.message}.`, true, 'until dismissed');
   };
   // Ignore errors: a browser that blocks the Cache API has no service worker either, so nothing was saved.
   sendAcknowledgements(chat.model.time, send).catch(() => {});

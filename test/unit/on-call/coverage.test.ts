@@ -78,8 +78,6 @@ describe('a command that opens a gap', () => {
     ['removes the person on call', ALICE, { type: 'remove-person', who: 'bob', text: '' }, 'the group is empty'],
     ['recovers their account', ALICE, { type: 'recover', nick: 'bob', code: code('new') }, 'bob cannot sign in'],
     ['removes their last contact method', BOB, unsubscribe(BOB), 'bob has no contact method that works'],
-    ['silences the webhook', DAVE, { type: 'silence', room: 'ops', who: 'monitor', on: true }, 'may not post'],
-    ['mutes the webhook', ALICE, { type: 'mute', who: 'monitor', on: true, text: '' }, 'may not post'],
     ["takes the webhook's budget", ALICE, { type: 'set-bot-budget', nick: 'monitor', own: false }, 'hourly limit'],
   ])('tells its sender if it %s', (_, session, command, gap) => {
     const world = staffed();
@@ -104,6 +102,8 @@ describe('a command that opens a gap', () => {
   });
 
   test.each<[string, string, Command, string]>([
+    ['silences the webhook', DAVE, { type: 'silence', room: 'ops', who: 'monitor', on: true }, 'may not post'],
+    ['mutes the webhook', ALICE, { type: 'mute', who: 'monitor', on: true, text: '' }, 'may not post'],
     ['archives the room', DAVE, roomOption('archived'), 'may not post'],
     ['deletes the room', DAVE, { type: 'delete-room', room: 'ops', confirmed: true }, 'it is in no room'],
     ['turns urgent messages off', BOB, { type: 'allow-urgent', on: false }, 'bob has turned urgent messages off'],
@@ -182,8 +182,9 @@ describe('a test alert', () => {
   test.each<[string, Command, RegExp]>([
     ['pages nobody', route(), /^the alerts of monitor page nobody/],
     ['may not post', { type: 'mute', who: 'monitor', on: true, text: '' }, /^monitor cannot report alerts now/],
-  ])('is refused if the webhook %s', (_, command, refusal) => {
+  ])('is refused if an untrusted webhook %s', (_, command, refusal) => {
     const world = staffed();
+    must(world, ALICE, { type: 'set-bot-budget', nick: 'monitor', own: false });
     must(world, ALICE, command);
     expect(answerTo(world, ALICE, TEST)).toMatch(refusal);
   });

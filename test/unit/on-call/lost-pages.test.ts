@@ -1,11 +1,12 @@
 /** Tests the rare ways in which a monitor's report, or a change to its webhook, could leave a firing alert without a page. */
 
+import type { Command } from '../../../src/chat/api/commands';
 import { coverageGaps } from '../../../src/chat/features/on-call/coverage';
 import { MAX_ALERTS, MAX_ALERTS_IN_REPORT } from '../../../src/chat/values/alerts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
-import { pass, START_MS } from '../chat/monitor';
+import { alert, HOOK, pass, START_MS } from '../chat/monitor';
 import { CAROL, DAVE } from '../chat/on-call';
-import { BOB, code, id, type World } from '../chat/world';
+import { ALICE, BOB, code, id, type World } from '../chat/world';
 import { answerTo, fire, must, noticesTo, pages, roomOption, staffed } from './staffed';
 
 const DATABASE = { key: 'db', severity: 'critical' } as const;
@@ -94,9 +95,46 @@ test('a renewed URL is a gap until the monitor has used it', () => {
   expect(coverageGaps(world.state)).toEqual([]);
 });
 
-test('the people on call are told when a moderator silences their webhook', () => {
+describe.each<[string, string, Command]>([
+  ['a moderator silences a trusted webhook', DAVE, { type: 'silence', room: 'ops', who: 'monitor', on: true }],
+  ['an admin silences a trusted webhook', ALICE, { type: 'mute', who: 'monitor', on: true, text: '' }],
+  ["a moderator silences a trusted webhook's owner", CAROL, { type: 'silence', room: 'ops', who: 'dave', on: true }],
+  ["an admin silences a trusted webhook's owner", ALICE, { type: 'mute', who: 'dave', on: true, text: '' }],
+])('after %s', (_, session, command) => {
+  function silenced() {
+    const world = staffed();
+    must(world, DAVE, { type: 'set-moderator', room: 'ops', who: 'carol', on: true });
+    return { world, done: must(world, session, command) };
+  }
+
+  test('its alerts still page, its other messages are refused, and the room is told so', () => {
+    const { world, done } = silenced();
+    expect(pages(world, fire(world, DATABASE))).toEqual(['bob']);
+    expect(coverageGaps(world.state)).toEqual([]);
+    expect(answerTo(world, HOOK, { type: 'say', room: 'ops', text: 'hello', kind: 'message' })).toMatch(/silenced/);
+    expect(done.events.filter(({ kind }) => kind === 'notice').map(({ text }) => text)).toEqual([
+      'The webhook monitor may now post only alerts. They go on until an admin turns its paging off.',
+    ]);
+  });
+
+  test('its heartbeats are still accepted, and a missing one pages', () => {
+    const { world } = silenced();
+    must(world, ALICE, { type: 'set-heartbeat', nick: 'monitor', seconds: 300 });
+    must(world, HOOK, { type: 'heartbeat' });
+    expect(pages(world, pass(world, 6 * MINUTE_MS))).toEqual(['bob']);
+  });
+
+  test('its alerts are refused once it is no longer trusted', () => {
+    const { world } = silenced();
+    must(world, ALICE, { type: 'set-bot-budget', nick: 'monitor', own: false });
+    expect(answerTo(world, HOOK, { ...alert(DATABASE), room: '' })).toMatch(/silenced/);
+  });
+});
+
+test('the people on call are told when their webhook may no longer post in an announcements room', () => {
   const world = staffed();
-  const done = must(world, DAVE, { type: 'silence', room: 'ops', who: 'monitor', on: true });
+  must(world, DAVE, roomOption('announcements'), { type: 'set-moderator', room: 'ops', who: 'carol', on: true });
+  const done = must(world, CAROL, { type: 'set-moderator', room: 'ops', who: 'dave', on: false });
   expect(noticesTo(BOB, done)).toEqual([expect.stringContaining('monitor cannot page @oncall')]);
 });
 
@@ -119,6 +157,28 @@ describe('a maintenance window', () => {
     expect(pages(world, pass(world, MINUTE_MS))).toEqual(['bob']);
   });
 
+  test('of more than a day is a warning until it ends, and one of a day is not', () => {
+    const world = staffed();
+    must(world, CAROL, { ...SNOOZE, minutes: 1440 });
+    expect(coverageGaps(world.state)).toEqual([]);
+    must(world, CAROL, { ...SNOOZE, minutes: 1500 });
+    const text = 'the alerts of monitor page nobody, because carol has snoozed them for more than a day';
+    expect(coverageGaps(world.state)).toMatchObject([{ text, isProblem: false }]);
+    pass(world, 1499 * MINUTE_MS);
+    expect(coverageGaps(world.state)).toHaveLength(1);
+    pass(world, MINUTE_MS);
+    expect(coverageGaps(world.state)).toEqual([]);
+  });
+
+  test('is a warning if it is extended to more than a day in short steps', () => {
+    const world = staffed();
+    for (const gaps of [0, 0, 1]) {
+      must(world, CAROL, SNOOZE);
+      expect(coverageGaps(world.state)).toHaveLength(gaps);
+      pass(world, 9 * HOUR_MS);
+    }
+  });
+
   test('refuses a test alert, which would page nobody', () => {
     const world = staffed();
     must(world, CAROL, SNOOZE);
@@ -130,15 +190,69 @@ test('a snooze that names an outdated revision says that the card has changed', 
   const world = staffed();
   fire(world, DATABASE);
   const snooze = { type: 'snooze', room: 'ops', index: 1, minutes: 60, revision: 1 } as const;
-  expect(answerTo(world, BOB, snooze)).toBe('message 1 has changed; look at it again, and then snooze it');
+  expect(answerTo(world, BOB, snooze)).toBe(
+    'message 1 has changed; look at it again, and then acknowledge or snooze it',
+  );
 });
 
-test('an acknowledgement of what was shown during a snooze does not cover the alert once the snooze has ended', () => {
-  const world = staffed();
-  fire(world, DATABASE);
-  must(world, CAROL, { type: 'snooze', room: 'ops', index: 1, minutes: 1 });
-  const revision = world.state.position;
-  pass(world, MINUTE_MS);
-  must(world, BOB, { type: 'acknowledge-alerts', room: 'ops', index: 1, revision });
-  expect(pages(world, pass(world, 5 * MINUTE_MS))).toEqual(['bob']);
+describe('an acknowledgement with an outdated revision', () => {
+  const CHANGED = /^message 1 has changed/;
+  const acknowledging = (revision: number) =>
+    ({ type: 'acknowledge-alerts', room: 'ops', index: 1, revision }) as const;
+  const join = (world: World) => fire(world, { ...DATABASE, key: 'web' }, { cardKey: 'db' });
+
+  function paged() {
+    const world = staffed();
+    fire(world, DATABASE);
+    return { world, outdated: acknowledging(world.state.position) };
+  }
+
+  test('is refused if it was shown during a snooze that has ended, and the alert goes on paging', () => {
+    const { world } = paged();
+    must(world, CAROL, { type: 'snooze', room: 'ops', index: 1, minutes: 1 });
+    const outdated = acknowledging(world.state.position);
+    pass(world, MINUTE_MS);
+    expect(answerTo(world, BOB, outdated)).toMatch(CHANGED);
+    expect(pages(world, pass(world, 5 * MINUTE_MS))).toEqual(['bob']);
+    must(world, BOB, acknowledging(world.state.position));
+  });
+
+  test('is refused if the card pages only for an alert that has joined since', () => {
+    const { world, outdated } = paged();
+    join(world);
+    fire(world, { ...DATABASE, state: 'resolved' });
+    expect(answerTo(world, BOB, outdated)).toMatch(CHANGED);
+  });
+
+  test('is refused if the alert has become more severe, also in a client that names no revision', () => {
+    const world = staffed();
+    must(world, ALICE, { type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity: 'error' });
+    fire(world, { ...DATABASE, severity: 'error' });
+    const outdated = acknowledging(world.state.position);
+    fire(world, DATABASE);
+    expect(answerTo(world, BOB, outdated)).toMatch(CHANGED);
+    expect(answerTo(world, BOB, { type: 'acknowledge', room: 'ops', index: 1 })).toMatch(CHANGED);
+  });
+
+  test('succeeds if somebody else was first, until the card pages again', () => {
+    const { world, outdated } = paged();
+    must(world, CAROL, outdated);
+    must(world, BOB, outdated);
+    join(world);
+    must(world, BOB, outdated, { type: 'acknowledge', room: 'ops', index: 1 });
+    pass(world, 5 * MINUTE_MS);
+    expect(answerTo(world, BOB, outdated)).toMatch(CHANGED);
+  });
+
+  test('succeeds if the alert is resolved', () => {
+    const { world, outdated } = paged();
+    fire(world, { ...DATABASE, state: 'resolved' });
+    expect(answerTo(world, BOB, outdated)).toBe('ok');
+  });
+
+  test('succeeds if it covers some of the alerts that page', () => {
+    const { world, outdated } = paged();
+    join(world);
+    expect(answerTo(world, BOB, outdated)).toBe('ok');
+  });
 });

@@ -131,6 +131,12 @@ test('a bot that pages cannot leave its room', () => {
   expect(answerTo(world, BOT, { ...LEAVE, room: 'lobby' })).toMatch(/^rota pages @oncall/);
 });
 
+test("a group for Synod's own problems is refused without a room, and the error asks for one", () => {
+  expect(answerTo(staffed(), ALICE, { type: 'set-health-group', group: 'oncall', room: '' })).toBe(
+    "name the room in which Synod's own problems are to page @oncall",
+  );
+});
+
 test("the room of Synod's own problems cannot be archived", () => {
   const world = staffed();
   must(world, ALICE, { type: 'set-health-group', group: 'oncall', room: 'lobby' });

@@ -20,6 +20,7 @@ import { invitationsLeft } from '../../rules/allowances';
 import { type Application, type Author, type Request, roomOfKey } from '../../rules/application';
 import {
   announceStopped,
+  handOverWebhooks,
   isWorkingBot,
   ownedBy,
   removeStrayBots,
@@ -32,7 +33,7 @@ import { event, feature, listed, type QueryContext, query } from '../../rules/fe
 import { addHostToken } from '../../rules/host-admin';
 import { exemptFromChecks, Identities, recoverIdentity } from '../../rules/identity-state';
 import { findPerson, findPresent, refuseNick } from '../../rules/nicks';
-import { handOverWebhooks, tellOnCall } from '../../rules/paging-rights';
+import { tellOnCall } from '../../rules/paging-rights';
 import { onlyAdminsMay, refuseCode } from '../../rules/preconditions';
 import { forget, forgetOverdue, hasOverdueAccounts } from '../../rules/temporary-accounts';
 import { hasAccess } from '../../rules/visibility';

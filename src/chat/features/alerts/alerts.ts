@@ -7,15 +7,8 @@ import { usedByBudget } from '../../rules/budgets';
 import { UrgentMessages } from '../../rules/escalations';
 import { command, feature, listed, type Now, query, type Result, roomCommand } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
-import { refuseChange, tellOnCall } from '../../rules/paging-rights';
-import {
-  mayManageBot,
-  noSuchRoom,
-  readableRoom,
-  refuseInRoom,
-  refuseResponse,
-  roomScope,
-} from '../../rules/preconditions';
+import { refuseAlertsIn, refuseChange, tellOnCall } from '../../rules/paging-rights';
+import { mayManageBot, noSuchRoom, readableRoom, refuseResponse, roomScope } from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
 import { type AlertCard, AlertCards, AlertGroups, Alerts } from '../../state/alerts';
 import { PagingCards, PagingSettings } from '../../state/paging';
@@ -57,7 +50,7 @@ const report = command('alert', { room: nameOrId, ...ALERT_REPORT }, (request, {
   const key = refuseReport(state, sent) ?? destinationOf(state, actor, name);
   if (typeof key !== 'string') return key;
   if (isConversation(key)) return refuse('alerts-need-room');
-  const refusal = refuseInRoom(state, state.editRoom(key), actor) ?? refuseOneMoreRoom(state, person, key);
+  const refusal = refuseAlertsIn(state, state.editRoom(key), actor) ?? refuseOneMoreRoom(state, person, key);
   if (refusal) return refusal;
   applyReport(application, author, key, sent, request.resolved[0]);
 }).publish('report that alerts fire or are resolved; each key has one card, and a repetition posts nothing');

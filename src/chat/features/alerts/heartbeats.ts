@@ -9,7 +9,8 @@ import { formatDuration } from '../../../lib/format';
 import { count, countFrom, flag, type Of, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import type { Now } from '../../rules/feature';
-import { refuseInRoom, roomOf } from '../../rules/preconditions';
+import { refuseAlertsIn } from '../../rules/paging-rights';
+import { roomOf } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
 import { Alerts } from '../../state/alerts';
 import type { Person } from '../../state/people';
@@ -102,7 +103,7 @@ export function takeHeartbeat(application: Application, sender: PersonKey, { ale
   const { state, time } = application;
   const webhook = state.people.get(sender) as Person;
   const room = roomOf(state, webhook, '');
-  const refusal = room ? refuseInRoom(state, room, asPerson(sender)) : refuse('not-in-room', '');
+  const refusal = room ? refuseAlertsIn(state, room, asPerson(sender)) : refuse('not-in-room', '');
   // A report with only resolved alerts is not a heartbeat: Alertmanager resolves its watchdog alert when Prometheus has
   // died.
   const isAlive = !alerts || alerts.some((one) => one.state === 'firing');
@@ -116,7 +117,7 @@ function report(application: Application, { key, seconds }: Heartbeat, alertStat
   const { state } = application;
   const webhook = state.people.get(key) as Person;
   const room = roomOf(state, webhook, '');
-  if (!room || (alertState === 'firing' && refuseInRoom(state, room, asPerson(key)))) return false;
+  if (!room || (alertState === 'firing' && refuseAlertsIn(state, room, asPerson(key)))) return false;
   const card = {
     title: `No heartbeat from ${webhook.nick}`,
     text: `No request has come for ${formatDuration(1000 * seconds)}. If its sender is a monitor, alerts may be missing, and those that it has just resolved may still be firing.`,

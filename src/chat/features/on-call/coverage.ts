@@ -11,12 +11,12 @@ import {
   alertGroupOf,
   isOutsider,
   pagingRoomsOf,
+  refuseAlertsIn,
   senderName,
   tellOnCall,
   trustedGroupOf,
   withFallbacks,
 } from '../../rules/paging-rights';
-import { refuseInRoom } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
 import { PagingSettings } from '../../state/paging';
@@ -26,7 +26,7 @@ import type { ChatState } from '../../state/state';
 import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
-import { MINUTE_MS } from '../../values/limits';
+import { DAY_MS, MINUTE_MS } from '../../values/limits';
 import { contactMethodProblem, NO_MAILER } from '../notifications/mail-state';
 import { type ContactMethod, Pushes, presentSender } from '../notifications/push';
 
@@ -104,10 +104,10 @@ export function whyUnableToReport(state: ChatState, author: number): { reason: s
     return { reason: `it has no valid ${secretOf(sender)}`, advice: `enter /${sender.role} renew ${sender.nick}` };
   if (rooms.length === 0)
     return { reason: 'it is in no room', advice: sender ? 'add it to one' : 'enter /health-pages in another room' };
-  if (sender && rooms.some((room) => refuseInRoom(state, room, asPerson(sender.key))))
+  if (sender && rooms.some((room) => refuseAlertsIn(state, room, asPerson(sender.key))))
     return {
       reason: 'it may not post in its room',
-      advice: 'unsilence it and its owner, and check that the room is open',
+      advice: 'check that the room is open to it, and that neither it nor its owner is silenced',
     };
 }
 
@@ -136,7 +136,7 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
       true,
     );
   const rooms = pagingRoomsOf(state, author);
-  const { room: lost } = state.table(PagingSettings).of(String(author));
+  const { room: lost, snooze } = state.table(PagingSettings).of(String(author));
   const confirm = `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`;
   if (lost && !rooms.some(({ key }) => key === lost)) {
     const text = `${sender} cannot page @${group.name} in one of its rooms, because it was removed from there`;
@@ -144,6 +144,11 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   }
   const chains = rooms.map((room) => levelsOf(state, group, room, isTrusted));
   const unreachable = chains.find((levels) => !levels.some(reachesSomebody));
+  if (isTrusted && !unreachable && snooze && snooze.until - snooze.since > DAY_MS) {
+    const who = senderName(state, snooze.person);
+    const text = `the alerts of ${sender} page nobody, because ${who} has snoozed them for more than a day`;
+    return gap(text, `enter /snooze ${sender} off when the maintenance is over`);
+  }
   const level = (unreachable ?? chains.flat()).find((one) => !reachesSomebody(one));
   if (level) {
     const reasons = level.recipients

@@ -75,8 +75,7 @@ const acknowledge = roomCommand(
   { index: countFrom(1), revision: count },
   (request, { index, revision }, room): Result => {
     const card = cardToAnswer(request, room, index);
-    if ('code' in card) return card;
-    acknowledgeCard(request.application, request.person, card, revision);
+    return 'code' in card ? card : acknowledgeCard(request.application, request.person, card, revision);
   },
 ).publish("acknowledge the alerts that a card has shown; revision is the higher one of the card's alert and urgency");
 
@@ -136,9 +135,12 @@ export function refuseOperator({ state, actor, person }: Request, webhook: Perso
 
 /** Starts, moves or ends a webhook's maintenance window. What still fires at its end pages as if it were new. */
 function setWindow(application: Application, author: number, window: { person: number; until: number } | undefined) {
-  const { state } = application;
+  const { state, time } = application;
   const cards = state.table(PagingCards);
-  state.table(PagingSettings).merge({ author, snooze: window });
+  const settings = state.table(PagingSettings);
+  // A window that is extended keeps its start, so that the health check sees its whole length.
+  const since = settings.of(String(author)).snooze?.since ?? toPagingTime(state, time);
+  settings.merge({ author, snooze: window && { ...window, since } });
   const own = cards.find('author', author).sort((a, b) => (PagingCards.key(a) < PagingCards.key(b) ? -1 : 1));
   for (const card of own) cards.put({ ...card, paged: undefined, isFollowUp: false });
   review(application, own);
@@ -240,6 +242,7 @@ const setHealthGroup = adminCommand(
   { group: optional(Name), room: withDefault(nameOrId, '') },
   (request, { group: name, room: which }): AdminResult => {
     const { state, person } = request;
+    if (name !== undefined && which === '') return refuse('health-pages-need-room', name.replace(/^@/, ''));
     const room = name === undefined ? undefined : roomOf(state, person, which);
     if (name !== undefined && !room) return notInRoom(which);
     if (room?.options.includes('archived')) return refuse('archived', room.name);

@@ -92,8 +92,9 @@ export function own(application: Application, person: Person, shown: readonly Tr
  * named or counted.
  * @param revision by default that of the card's last page. A client that names none may be showing an old notification, so
  * it must not cover alerts which have joined an acknowledged card since
+ * @returns a refusal if the card has changed so that this covers nothing, because its person would think that the page is over
  */
-export function acknowledgeCard(application: Application, person: Person, card: PagingCard, revision?: number): void {
+export function acknowledgeCard(application: Application, person: Person, card: PagingCard, revision?: number): Result {
   const { state, work } = application;
   const seen = revision ?? card.paged?.revision ?? (card.owner ? 0 : state.position);
   const sameSender = state.table(PagingCards).find('author', card.author);
@@ -105,8 +106,11 @@ export function acknowledgeCard(application: Application, person: Person, card: 
     ...carried.flatMap((one) => (one === card ? [] : alertsShown(state, one, countedUpTo(one) ?? 0))),
   ];
   work.chargeScan(person.key, sameSender.length + alerts.length);
-  settle(application, person, card);
   const unowned = alerts.filter(({ owner }) => !owner);
+  const missesPage = card.paged !== undefined && !unowned.some(({ isFiring }) => isFiring);
+  const missesAll = revision !== undefined && alerts.length === 0;
+  if (card.unowned > 0 && (missesPage || missesAll)) return refuse('card-has-changed', card.index);
+  settle(application, person, card);
   own(application, person, unowned);
 }
 

@@ -277,7 +277,7 @@ function takeSteps(application: Application): void {
 
 function recordAcknowledgement(application: Application, row: UrgentMessage, person: Person): void {
   const [card] = application.state.table(PagingCards).ofMessage(row);
-  if (card) return acknowledgeCard(application, person, card);
+  if (card) return void acknowledgeCard(application, person, card);
   saveUrgent(application, { ...row, state: 'acknowledged' });
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
@@ -321,7 +321,7 @@ const acknowledge = roomCommand('acknowledge', { index: countFrom(1) }, (request
   const { application, state, person, actor } = request;
   const message = { room: room.key, index };
   const [card] = mayRead(state, actor, room.key) ? state.table(PagingCards).ofMessage(message) : [];
-  if (card) return refuseResponder(request, card) ?? void acknowledgeCard(application, person, card);
+  if (card) return refuseResponder(request, card) ?? acknowledgeCard(application, person, card);
   const row = mayRead(state, actor, room.key) && state.table(UrgentMessages).get(messageKey(message));
   if (!row) return refuse('not-urgent', index);
   // A person who was paged may always acknowledge, even if they are muted or the room is archived.

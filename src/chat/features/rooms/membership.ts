@@ -3,7 +3,7 @@
 import { firstOf } from '../../../lib/first-of';
 import { count, flag, nameOrId, optional, text, type ValuesOf, withDefault } from '../../../lib/schema';
 import { roomOfKey } from '../../rules/application';
-import { removeStrayBots } from '../../rules/bot-owners';
+import { handOverWebhooks, removeStrayBots } from '../../rules/bot-owners';
 import {
   command,
   event,
@@ -15,7 +15,7 @@ import {
   type Result,
   roomChange,
 } from '../../rules/feature';
-import { handOverWebhooks, refuseLeaving } from '../../rules/paging-rights';
+import { refuseLeaving } from '../../rules/paging-rights';
 import {
   mayEnter,
   newRoomKey,

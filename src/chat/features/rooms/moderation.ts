@@ -2,10 +2,10 @@
 
 import { type Fields, flag, nameOrId, optional, text, type ValuesOf, withDefault } from '../../../lib/schema';
 import type { Request } from '../../rules/application';
-import { announceStopped, removeBotsOf, workingBotsOf } from '../../rules/bot-owners';
+import { announceStopped, handOverWebhooks, removeBotsOf, workingBotsOf } from '../../rules/bot-owners';
 import { command, feature, messageKind, query, type Result, roomChange } from '../../rules/feature';
 import { findPerson, findPresent } from '../../rules/nicks';
-import { handOverWebhooks, refuseWhilePaging, trustedGroupOf } from '../../rules/paging-rights';
+import { refuseWhilePaging, trustedGroupOf } from '../../rules/paging-rights';
 import { invitedTo, notInRoom, onlyAdminsMay, requireAdmin, requireModerator, roomOf } from '../../rules/preconditions';
 import { PERMISSIONS, Permissions } from '../../state/permissions';
 import type { EditableRoom } from '../../state/rooms';
@@ -97,7 +97,8 @@ const mute = adminCommand(
     state.editPerson(key).muted = on ? { by: author.nick, reason: text } : undefined;
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', person, by: author.nick, text }, author.number);
     const why = () => `${author.nick} silenced ${nick}, who owns it`;
-    if (on) announceStopped(application, author, workingBotsOf(state, key), why);
+    const stopped = trustedGroupOf(state, person) ? [found] : workingBotsOf(state, key);
+    if (on) announceStopped(application, author, stopped, why, { isMuting: true });
     return `${on ? 'silenced' : 'unsilenced'} ${nick}`;
   },
 ).publish('silence somebody in the whole chat, which their rooms are told; on: false ends that; for admins');
