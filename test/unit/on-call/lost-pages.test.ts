@@ -53,6 +53,15 @@ test('a summary card shows a critical alert before it pages for it', () => {
   expect(done.events.find(({ kind }) => kind === 'edit')?.text).toMatch(/^\[FIRING 2 of 2, critical\].*✗ db/s);
 });
 
+test('a test alert during an alert storm gets a card and a page of its own', () => {
+  const world = staffed();
+  for (let n = 0; n < 50; n += 1) fire(world, { key: `w${n}`, severity: 'warning' });
+  fire(world, DATABASE);
+  const done = must(world, CAROL, { type: 'test-alert', nick: 'monitor' });
+  expect(done.events[0]?.text).toContain('Test alert from monitor');
+  expect(pages(world, done)).toEqual(['bob']);
+});
+
 describe('while more alerts fire than can be stored', () => {
   function overflowing(): World {
     const world = staffed();

@@ -24,6 +24,7 @@ import {
   MAX_ALERTS,
   OVERFLOW_KEY,
   SUMMARY_FACTOR,
+  TEST_KEY,
   textOfReport,
 } from '../../values/alerts';
 import { movedMentions } from '../../values/cards';
@@ -329,16 +330,18 @@ class ReportReader {
     const ofKnown = () =>
       alerts.map((one) => this.cardOf(this.known(one))).find((one) => one && one.cardKey !== SUMMARY);
     if (content) this.destination ??= this.cardWithKey(cardKey) ?? ofKnown();
-    if (content && !this.destination && this.mayAddCard()) this.destination = this.newCard(cardKey);
+    if (content && !this.destination && this.mayAddCard(cardKey)) this.destination = this.newCard(cardKey);
     this.destination ??= this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
     return this.destination;
   }
 
-  private mayAddCard(): boolean {
+  private mayAddCard(cardKey: string): boolean {
     const { state, author, room, application } = this;
     const cards = state.table(AlertCards);
     const isFull = cards.size >= shareOfAll(state, author.number, MAX_ALERT_CARDS);
     if (isFull || usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne) return false;
+    // On the summary card, a test alert would wait for that card's next page, and acknowledging it would cover real alerts.
+    if (cardKey === TEST_KEY && state.isEnabled(VERSION_0_6)) return true;
     const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }
