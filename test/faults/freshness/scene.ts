@@ -3,6 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from '../../../src/chat/api/commands';
 import { PUBLIC_QUERIES, problemIn, type QueryCall } from '../../../src/chat/api/queries';
+import { dueFloor, retentionOf } from '../../../src/chat/state/retention';
+import type { ChatState } from '../../../src/chat/state/state';
 import type { ChatSession } from '../../../src/client/session/chat-session';
 import { ignoresAllIn } from '../../../src/client/text/relevance';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
@@ -12,6 +14,7 @@ import { findRoom } from '../../../src/ui/rooms';
 import { foundItems } from '../../../src/ui/search';
 import { alert } from '../../unit/chat/monitor';
 import { code } from '../../unit/chat/world';
+import type { CoreInternals } from '../simulator/checks';
 import { FIRST_ADMIN } from '../simulator/config';
 import { planOf } from '../simulator/plan';
 import { PushRun } from '../simulator/push-run';
@@ -184,6 +187,7 @@ export class Scene {
   /** Compares each open window with a fresh one of the same person: first what is on screen, and then every room. */
   async differences(): Promise<readonly string[]> {
     await this.untilIdle(this.windows);
+    await this.untilExpired();
     await this.wait(SETTLE_MS);
     const found: string[] = [];
     const windows = this.windows.filter(({ client }) => !client.state.ended);
@@ -228,6 +232,16 @@ export class Scene {
       }
     }
     return found;
+  }
+
+  /**
+   * Waits for the sweeps that a short retention limit makes due. The first replaces open alerts with placeholders, and the next
+   * deletes those. If that happened during a comparison, the open client's update would still be under way.
+   */
+  private async untilExpired(): Promise<void> {
+    const isDue = (chat: ChatState) =>
+      [...chat.roomsByKey.values()].some((room) => dueFloor(room, retentionOf(chat, room), chat.monotonicTime + SETTLE_MS));
+    await this.run.until(() => !this.run.cluster.running.some(({ core }) => isDue((core as unknown as CoreInternals).context.chat)));
   }
 
   private async search(window: Window): Promise<void> {

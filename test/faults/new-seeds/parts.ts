@@ -42,6 +42,7 @@ const ROOT = path.resolve(__dirname, '../../..');
 const JEST = require.resolve('jest/bin/jest');
 /** Property-based tests run this many times as many random cases here as they do in CI. */
 const TIMES = 4;
+const TEST_TIMEOUT_MS: number = require('../../../package.json').jest.testTimeout;
 /** The extra time that a chaos run needs to start, to recover from its last fault, and to check its history. */
 const CHAOS_EXTRA_MS = 45_000;
 
@@ -109,7 +110,7 @@ async function tests({ seed, signal }: Turn): Promise<readonly Finding[]> {
       // Advance the seed by 10,000 for each pass over the test files. Some tests use many consecutive seeds, which must not overlap.
       const env = { SYNOD_SEED: `${seed + 10_000 * Math.floor(begun / files.length)}`, SYNOD_RUNS: `${TIMES}` };
       begun += 1;
-      const args = ['--testTimeout', `${TIMES * 60_000}`, file];
+      const args = ['--testTimeout', `${TIMES * TEST_TIMEOUT_MS}`, file];
       const { status, output } = await node([JEST, ...args], signal, env);
       if (status !== undefined) done += 1;
       if (!status || findings.has(file)) continue;

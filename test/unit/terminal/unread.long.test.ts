@@ -232,6 +232,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
 
 const say = (nick: string) => ({ what: 'say', room: 'lobby', nick }) as const;
 const come = (skipped: number) => ({ what: 'deliver', room: 'lobby', skipped }) as const;
+const focus = (focused: boolean) => ({ what: 'focus', focused }) as const;
 const press = (key: string) => ({ what: 'press', key }) as const;
 /**
  * Steps that reproduce a past bug. The history page with the first unread message also had later messages, and the divider before new
@@ -271,6 +272,8 @@ test('exactly the messages that were never on screen are unread, and the divider
         const met = { ...reader.met };
         take(reader, one);
         const marked = { ...reader.met };
+        // The user did not see the messages of a history page arrive, so they get the divider even if they all fit on the screen.
+        const fetched = ROOMS.map((name) => ['page', 'answer'].includes(one.what) && reader.unreadIn(name) > 0);
         reader.look(was.current === story.current && was.chat.current.scrolled !== undefined);
         for (const [at, name] of ROOMS.entries()) {
           const unread = reader.unreadIn(name);
@@ -278,13 +281,14 @@ test('exactly the messages that were never on screen are unread, and the divider
           const isTurnedTo = story.chat.focused && !was.chat.focused && name === story.current;
           const isLeft = name === was.current && name !== story.current;
           if (isTurnedTo || isLeft) reader.mark[name] = was.unread[at] === 0 ? undefined : met[name];
-          if (was.unread[at] === 0 && unread > 0) reader.mark[name] = met[name];
+          if (was.unread[at] === 0 && (unread > 0 || fetched[at])) reader.mark[name] = met[name];
           if (one.what === 'marker' && one.room === name && marked[name] > met[name])
             reader.mark[name] = unread > 0 ? marked[name] : name === story.current ? reader.mark[name] : undefined;
           expect(markIn(story, name)).toEqual(markedIn(reader, name));
         }
-        // Incoming events must not move a view that is scrolled up.
+        // Incoming events must not move a view that is scrolled up. Returning to an unscrolled view may show its first unread message.
         const isStill =
+          !(one.what === 'focus' && !was.chat.current.scrolled) &&
           one.what !== 'press' &&
           !(one.what === 'answer' && reader.isGoing) &&
           story.rooms.some(({ name, scrolled }) => name === story.current && scrolled);
@@ -294,7 +298,7 @@ test('exactly the messages that were never on screen are unread, and the divider
         if (isStill && last !== NEW && !GAP.test(last)) expect(rows(story).at(-2)).toBe(last);
       }
     }),
-    { numRuns: 8, examples: [[[...FOUND]]] },
+    { numRuns: 8, examples: [[[...FOUND]], [[say('bob'), { what: 'page' }]], [[focus(false), { what: 'burst' }, focus(true)]]] },
   );
 });
 

@@ -246,9 +246,12 @@ test('after all servers are restored from an older copy, every client sees the m
         const isReported = (room: string) => errors.some((text) => text.startsWith(`there is no #${room}`));
         expect(rooms).toEqual(expect.arrayContaining([...client.rooms].filter((room) => !isReported(room))));
         // A client is expected to get a room's messages only if it was in the room before the rollback, or else from its own join on.
-        const own = client.eventsOf<RoomEvent>('room-event').filter(({ nick }) => nick === client.nick);
+        // If it was told that the older copy lacks the room, a later room with that name is another one.
+        const isInLog = ({ room, position }: RoomEvent) =>
+          cluster.events.some((one) => one.position === position && one.room === room && one.nick === client.nick);
+        const own = client.eventsOf<RoomEvent>('room-event').filter((one) => one.nick === client.nick && isInLog(one));
         const isForIt = ({ room, position }: (typeof since)[number]) =>
-          client.enteredBefore.has(room) || own.some((join) => join.room === room && join.position < position);
+          (client.enteredBefore.has(room) && !isReported(room)) || own.some((join) => join.room === room && join.position < position);
         expect(since.filter((message) => isForIt(message) && !seen.has(placeOf(message)))).toEqual([]);
         const settled = [...client.eventsOf<AckEvent>('ack'), ...client.eventsOf<ErrorEvent>('error')];
         expect(new Set(settled.flatMap(({ id = '' }) => id || []))).toEqual(new Set(client.posted));
@@ -259,6 +262,7 @@ test('after all servers are restored from an older copy, every client sees the m
     // - A client sent a read marker from the old log to the restored log.
     // - The rollback happened before a client had read anything.
     // - A server's welcome message named a room whose join event came later.
+    // With the last seed, somebody else creates a room with the name of one that the rollback has lost.
     {
       numRuns: 15,
       examples: [
@@ -267,6 +271,7 @@ test('after all servers are restored from an older copy, every client sees the m
         [13, 5],
         [268359774, 5],
         [-1930167231, 0],
+        [4, 0],
       ],
     },
   );
