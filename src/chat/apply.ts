@@ -384,6 +384,7 @@ const COVERAGE_COMMANDS: ReadonlySet<string> = new Set([
     'set-group',
     'set-group-fallback',
     'unsubscribe',
+    'remove-pager',
     'leave',
     'kick',
     'silence',

@@ -15,6 +15,7 @@ import type { GatewaySession } from './sessions/gateway-session';
 import { slackError } from './slack/errors';
 import { SlackService } from './slack/service';
 import { BrandingCache } from './web/branding';
+import { type OpenPageLink, pageLinkRoutes } from './web/page-link-routes';
 import { terminalRoutes } from './web/terminal-sign-in';
 import { webAppFiles } from './web/web-files';
 
@@ -41,6 +42,7 @@ export class HttpService {
       readonly gatewaySession: GatewaySession;
       /** A secret key that all gateways of the cluster share. */
       readonly sealingKey: Uint8Array;
+      readonly openPageLink: OpenPageLink;
       readonly singleSignOn?: typeof NO_PROVIDER | undefined;
     } & FileOptions,
     log: Logger,
@@ -57,6 +59,7 @@ export class HttpService {
       .route('/', this.slack.routes)
       .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
       .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
+      .route('/', pageLinkRoutes(options.openPageLink, this.requests, options.gatewaySession, connection.machine.clock))
       .route('/', fileRoutes(new Downloads(connection, this.reader), this.requests, this.callers, options))
       .route('/', webAppFiles(new BrandingCache(this.reader, connection.machine), options.view))
       .notFound((context) => context.text('There is no such page.\n', 404))

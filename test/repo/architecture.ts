@@ -182,8 +182,9 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/outbox': {
     lib: 'all',
-    client: ['session/'],
-    chat: ['values/'],
+    client: ['session/', 'text/'],
+    chat: ['values/', 'api/commands'],
+    'gateway/sessions': 'types',
     'protocol/wire': ['outbox', 'outbox-of-0.5', 'proof'],
     'gateway/channels': ['channel'],
   },

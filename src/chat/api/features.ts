@@ -30,6 +30,7 @@ import { readMarkers } from '../features/notifications/read-markers';
 import { reminders } from '../features/notifications/reminders';
 import { threads } from '../features/notifications/threads';
 import { channels } from '../features/on-call/channels';
+import { pagers } from '../features/on-call/pagers';
 import { paging } from '../features/on-call/paging';
 import { unreachable } from '../features/on-call/unreachable';
 import { urgent } from '../features/on-call/urgent';
@@ -100,4 +101,5 @@ export const FEATURES = [
   lockedOut,
   paging,
   attempts,
+  pagers,
 ] as const;

@@ -41,6 +41,11 @@ export function isExempt(state: ChatState, key: PersonKey): boolean {
   return state.isUnlimited(key) || state.isUnlimited(budgetOwnerOf(state, key));
 }
 
+/** Whether a budget owner may page more than a member may: an admin, a bot or webhook with its own budget, or an exempt account. */
+export function isTrustedToPage(state: ChatState, budgetOwner: PersonKey): boolean {
+  return state.isAdmin(budgetOwner) || state.table(OwnBudgets).has(budgetOwner) || isExempt(state, budgetOwner);
+}
+
 /** All accounts that share a quota with this one, the bots' owner first. Includes removed bots, whose files and rooms remain. */
 export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
   const budgetOwner = budgetOwnerOf(state, key);

@@ -11,6 +11,7 @@ import { PersonKey } from '../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE, TESTS_PER_HOUR } from '../values/limits';
 import { DELIVERY, formatDelivery } from '../values/mail';
 import { NOTICE_SENDER_NICK } from '../values/names';
+import { PAGER_SERVICE_NAMES } from '../values/pager-services';
 import type { Application } from './application';
 import { tell } from './notices';
 
@@ -23,7 +24,10 @@ export const NotificationTests = table('notificationTests', {
     person: PersonKey,
     position: count,
     startedAt: listOf(count, TESTS_PER_HOUR),
-    results: listOf(record({ subscription: count, ...DELIVERY }), MAX_CONTACT_METHODS_OF_ONE + 1),
+    results: listOf(
+      record({ subscription: count, ...DELIVERY }),
+      MAX_CONTACT_METHODS_OF_ONE + 1 + PAGER_SERVICE_NAMES.length,
+    ),
   }),
   key: ({ person }) => person,
   bounds: (limits) => ({ rows: limits.people }),

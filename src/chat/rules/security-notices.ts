@@ -16,10 +16,10 @@ import { PersonKey } from '../values/ids';
 import type { Request } from './application';
 
 /**
- * What causes a security notice other than a new credential: a change of the e-mail address, an export of a person's
+ * What causes a security notice other than a new credential: a change of the e-mail address or a pager, an export of a person's
  * data, or a sign-out that leaves a working credential behind.
  */
-const Action = record({ kind: oneOf(['mail', 'export', 'sign-out']), credential: count });
+const Action = record({ kind: oneOf(['mail', 'export', 'sign-out', 'pager']), credential: count });
 export type Action = Of<typeof Action>;
 
 const SecurityNotice = record({
@@ -39,7 +39,7 @@ export const SecurityNotices = table('alarms', {
   row: SecurityNotice,
   key: ({ id }) => String(id),
   indexes: { owner: ({ owner }) => owner },
-  bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 3) }),
+  bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 4) }),
   deleteOn: { personRemoved: ['owner'], personForgotten: ['owner'] },
   since: VERSION_0_5,
 });

@@ -3,10 +3,11 @@
  * address. It has a *kind*, travels through a *channel*, and each attempt to send it has a *result*.
  */
 
-import { type Of, oneOf } from '../../lib/schema';
+import { count, type Of, oneOf, textTo, type ValuesOf } from '../../lib/schema';
+import { PAGER_SERVICE_NAMES, PAGER_SERVICES, type PagerService } from './pager-services';
 
 /** The ways in which a notification can leave the cluster. Append new ones: the list index is the wire number. */
-export const CHANNEL_NAMES = ['web-push', 'mail'] as const;
+export const CHANNEL_NAMES = ['web-push', 'mail', ...PAGER_SERVICE_NAMES] as const;
 export const ChannelName = oneOf(CHANNEL_NAMES);
 export type ChannelName = Of<typeof ChannelName>;
 
@@ -31,7 +32,7 @@ export type NotificationKind = Of<typeof NotificationKind>;
  * - `accepted`: the service has taken it. That does not prove that it has reached a device.
  * - `retry`: it has failed, and may succeed later.
  * - `rejected`: the service refuses this notification or its address, so it is not tried again.
- * - `ended`: the address no longer exists, so its contact method is removed.
+ * - `ended`: the address no longer exists, so a push subscription is removed. Other contact methods stay, and count as broken.
  * - `unavailable`: this gateway cannot use the service now. The notification is tried again, perhaps by another gateway.
  * - `skipped`: nothing was left to send.
  */
@@ -58,6 +59,16 @@ export interface ChannelRules {
   readonly maxInFlight: number;
 }
 
+export function isPagerService(name: string): name is PagerService {
+  return PAGER_SERVICE_NAMES.some((one) => one === name);
+}
+
+function pagerRules(service: PagerService): ChannelRules {
+  const { title, maxInFlight } = PAGER_SERVICES[service];
+  const ofAllPagers = { isOfDevice: false, withdraws: true, sendsDigests: false, isReadByService: true };
+  return { title, noun: `${service} page`, carries: ['page', 'test'], ...ofAllPagers, maxInFlight };
+}
+
 export const CHANNELS: { readonly [Name in ChannelName]: ChannelRules } = {
   'web-push': {
     title: 'push',
@@ -79,4 +90,18 @@ export const CHANNELS: { readonly [Name in ChannelName]: ChannelRules } = {
     isReadByService: true,
     maxInFlight: 8,
   },
+  ...(Object.fromEntries(PAGER_SERVICE_NAMES.map((one) => [one, pagerRules(one)])) as Record<
+    PagerService,
+    ChannelRules
+  >),
 };
+
+/**
+ * What an acknowledgement from outside the chat covers: one message, for the person who has the contact method with the
+ * number `method`. `room` is the room's ID. For an alert's card, `revision` is that of the page (ADR 100); otherwise it is 0.
+ */
+export const PAGE_REFERENCE = { method: count, room: count, index: count, revision: count };
+export type PageReference = ValuesOf<typeof PAGE_REFERENCE>;
+
+/** The name under which a service knows a page that can be acknowledged in the service's own app. */
+export const Receipt = textTo(64);

@@ -136,6 +136,7 @@ export const REFUSAL_TEXTS = {
     'blank-card': () => 'the message has an empty card, card field or button; remove it or give it a text',
     'heartbeat-too-short': (seconds: number) => `the interval of a heartbeat must be at least ${seconds} seconds`,
     'bad-email': () => 'that is not an e-mail address; write it like maria@example.org',
+    'bad-pager-address': (what: string, service: string) => `that is not a ${what} for ${service}; check it`,
     'bad-keyword': (max: number) => `a keyword is one word of at most ${max} characters`,
     'bad-lock-name': (name: string) => `${name} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,
     'bad-quiet-hours': () => 'quiet hours need two different times, such as 22:00 and 07:00',
@@ -244,6 +245,11 @@ export const REFUSAL_TEXTS = {
     'too-many-letters': (max: number) =>
       `you have reached the daily limit of ${max} e-mails with codes or invitations; try again tomorrow`,
     'too-many-letters-in-all': () => 'the chat has mailed too many codes and invitations in a day; try again tomorrow',
+    'too-many-pager-setups': (max: number) => `you have set up a pager ${max} times in a day; try again tomorrow`,
+    'too-many-pager-setups-in-all': () =>
+      'the chat has sent too many test pages in a week; ask an admin, or try again later',
+    'pager-never-answers': (max: number) =>
+      `that address has not acknowledged ${max} test pages, so it gets no more this week; check it, or use another`,
     'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
     'too-many-test-alerts': (max: number) =>
       `you have sent ${max} urgent messages and test alerts in an hour; try again later`,
@@ -455,10 +461,15 @@ export const REFUSAL_TEXTS = {
     'only-gateways': () => 'only a gateway may do that',
     'no-channel': () =>
       hinted(
-        'you have no contact method yet; turn on notifications in the web app, or add an e-mail address',
+        'you have no contact method yet; turn on notifications in the web app, or add a pager or an e-mail address',
         '/mail ADDRESS does that',
       ),
     'no-mailer': () => 'no running gateway has a mail server; ask whoever runs the chat to set mail in cluster.json',
+    'no-pager-service': (service: string) =>
+      `no running gateway can page by ${service}; ask whoever runs the chat to set pagers.${service} in cluster.json`,
+    'only-people-have-pagers': () => 'only members and guests can have a pager',
+    'page-link-ended': () =>
+      'this link can no longer acknowledge anything; open the chat to see whether you are still paged',
     'no-push-sender': () => 'no gateway is running, so nobody is notified; tell whoever runs the chat',
     'only-people-get-mail': () => 'only members and guests can get mail',
     'only-members-get-pushes': () => 'only members can get push notifications',

@@ -25,6 +25,7 @@ import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
 import { Multiplexer } from '../../gateway/multiplexer/multiplexer';
 import { AS_GATEWAY } from '../../gateway/multiplexer/upstream';
+import { PageLinks } from '../../gateway/outbox/page-links';
 import { OutboxSender } from '../../gateway/outbox/sender';
 import { Authenticator } from '../../gateway/sessions/authenticator';
 import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/sessions/cluster-connection';
@@ -32,6 +33,7 @@ import { GatewaySession } from '../../gateway/sessions/gateway-session';
 import { Sealer } from '../../gateway/sessions/sealer';
 import { webService } from '../../gateway/web/web-connection';
 import { EXIT, ExitError } from '../../lib/exit';
+import { baseUrlOf } from '../../lib/format';
 import { type Logger, logOf } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { connectionTo, type Target } from '../chat/target';
@@ -60,6 +62,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const name = flags.name ?? `${cluster}.synod`;
   const smtp = config && smtpOf(config);
   const sealer = new Sealer(mailKeyOf(secret), thisMachine);
+  const pageLinks = new PageLinks(sealer, thisMachine.clock);
   const pushes = new OutboxSender({
     connect: connectAsGateway(connection, secret),
     vapid: vapidKeysOf(secret).publicKey,
@@ -68,6 +71,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
       mail: smtp && mailChannel(smtp, baseLink, thisMachine.clock),
     },
     derive: (purpose) => sealer.derive(purpose),
+    chatUrl: () => baseUrlOf(baseLink()),
+    pageLinkOf: (page) => pageLinks.pathOf(page),
     machine: thisMachine,
     log: logOf('gateway'),
   });
@@ -104,7 +109,15 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     loaded &&
     new loaded.HttpService(
       connection,
-      { url, view, sealingKey, singleSignOn, sessionOf: irc.sessionOf, gatewaySession },
+      {
+        url,
+        view,
+        sealingKey,
+        singleSignOn,
+        sessionOf: irc.sessionOf,
+        gatewaySession,
+        openPageLink: (token) => pageLinks.open(token),
+      },
       log,
     );
   return {

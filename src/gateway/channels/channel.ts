@@ -3,8 +3,27 @@
 import type { AttemptResult } from '../../chat/values/outbox';
 import type { DueNotification } from '../../protocol/wire/outbox';
 
+/** A page as a person reads it, for the channels that do not end in a client of the chat. */
+export interface PageContent {
+  /** One short line that says what is broken. */
+  readonly title: string;
+  /** Plain text in several lines, the most important first, because services cut it. */
+  readonly text: string;
+  readonly links: readonly { readonly title: string; readonly url: string }[];
+  /** Opens the message in the chat. */
+  readonly url: string;
+  /** A POST to it acknowledges the page, and a GET shows a button that does. */
+  readonly acknowledgeUrl: string;
+}
+
 /** A due notification, with what only a gateway can add to it. */
-export interface Notification extends DueNotification {
+export interface Notification extends Omit<DueNotification, 'page'> {
+  /** The same for all repetitions of a page to one contact method, and for its dismissal. It has letters, digits and dashes. */
+  readonly pageId: string;
+  /** The same only for the attempts at one repetition or dismissal. */
+  readonly stepId: string;
+  /** Set for a page, and for the test of a pager. */
+  readonly page?: PageContent | undefined;
   /** The secret code of a `code` or an `invitation`. */
   readonly code?: string;
 }
@@ -13,15 +32,22 @@ export interface Outcome {
   readonly result: AttemptResult;
   /** What the service has answered, in at most 200 units. Other people may see it, so it has no address and no secret. */
   readonly detail: string;
+  /** Set if the page can be acknowledged in the service's own app: what `isAcknowledged` must ask about. */
+  readonly receipt?: string;
   /** The positions of the withdrawn notifications that this attempt has dealt with, if that is not all of them. */
   readonly ended?: readonly number[];
 }
 
 export interface Channel {
-  /** Makes one attempt, within a deadline of its own. Failures are results, so the promise is never rejected. */
-  send(notification: Notification): Promise<Outcome>;
+  /**
+   * Makes one attempt, within a deadline of its own. Failures are results, so the promise is never rejected.
+   * @param signal aborts the attempt, because its page may have been acknowledged meanwhile
+   */
+  send(notification: Notification, signal: AbortSignal): Promise<Outcome>;
   /** Finds out whether the service can be used, without notifying anybody. @returns why it cannot, or '' */
   check?(): Promise<string>;
+  /** Asks the service whether a page was acknowledged in its app. It is called at most every five seconds for one receipt. */
+  isAcknowledged?(receipt: string): Promise<boolean>;
 }
 
 export const SKIPPED: Outcome = { result: 'skipped', detail: '' };

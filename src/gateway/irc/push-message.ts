@@ -2,7 +2,8 @@
 
 import { shorten } from '../../chat/values/text';
 import type { MessageEvent } from '../../client/session/events';
-import type { DueNotification, EndedNotification } from '../../protocol/wire/outbox';
+import type { EndedNotification } from '../../protocol/wire/outbox';
+import type { Notification } from '../channels/channel';
 import { messageOf, type PushMessage } from '../channels/web-push/web-message';
 import { GatewayCache } from './cache';
 import { idOfMessage } from './ids';
@@ -16,7 +17,7 @@ const EMPTY_CACHE = new GatewayCache();
  * Formats a push notification as one IRC line.
  * @param server the name of the gateway
  */
-export function ircMessage(push: DueNotification, server: string): PushMessage {
+export function ircMessage(push: Notification, server: string): PushMessage {
   const { keys, nick, ended } = push;
   const message = messageOf(push);
   if (message) return { payload: payloadOf(message, nick), ended: ended.map(({ position }) => position) };

@@ -1,17 +1,24 @@
 /** Keeps track of whether this gateway can use one channel's service, from periodic checks and from its attempts. */
 
 import { MINUTE_MS } from '../../chat/values/limits';
+import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
 import { CHANNELS, type ChannelName } from '../../chat/values/outbox';
+import { clipped } from '../../chat/values/text';
 import type { Logger } from '../../lib/log';
 import { type Machine, Timer } from '../../lib/machine';
-import type { ChannelStatus } from '../../protocol/wire/outbox';
 import type { Channel, Outcome } from '../channels/channel';
 
 const CHECK_MS = { working: 5 * MINUTE_MS, failing: MINUTE_MS };
+/**
+ * How long a channel pauses after its service was unavailable. A service that limits the rate allows one request in this
+ * time, and the pause gives that request to the most urgent notification.
+ */
+const PAUSE_MS = 5000;
 
 export class ChannelMonitor {
   /** Why this gateway cannot use the service; '' if it can. */
   problem = '';
+  private pausedUntilMs = Number.NEGATIVE_INFINITY;
   private isClosed = false;
   private readonly timer: Timer;
 
@@ -32,18 +39,17 @@ export class ChannelMonitor {
   }
 
   onOutcome({ result, detail }: Outcome): void {
+    if (result === 'unavailable') this.pausedUntilMs = this.options.machine.clock.monotonicMs() + PAUSE_MS;
     if (result !== 'skipped') this.setProblem(result === 'unavailable' ? detail : '');
   }
 
-  /**
-   * Whether this gateway should offer to send the channel: because nobody does, because its own problem as the sender has
-   * changed, or to take over from a gateway that cannot use the service.
-   */
-  shouldOffer({ sender, problem: reported }: ChannelStatus): boolean {
-    return sender === 'nobody' || (this.problem !== reported && (sender === 'you' || this.problem === ''));
+  /** For how many more milliseconds the channel takes no notifications. */
+  get pauseMs(): number {
+    return Math.max(0, this.pausedUntilMs - this.options.machine.clock.monotonicMs());
   }
 
-  private setProblem(problem: string): void {
+  private setProblem(text: string): void {
+    const problem = clipped(text, MAX_PROBLEM_UNITS);
     const { log } = this.options;
     const { noun } = CHANNELS[this.name];
     if (this.isClosed) return;

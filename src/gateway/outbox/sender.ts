@@ -6,23 +6,28 @@
  *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ send ──▶ report the attempt to the log ──▶ poll …
  */
 
+import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../chat/values/outbox';
+import { CHANNEL_NAMES, CHANNELS, type ChannelName, type PageReference } from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
 import { codeOfBytes } from '../../client/session/invitations';
 import type { QueryReply, SingleQuery } from '../../client/session/queries';
+import { hexOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import { type Cancel, type Machine, settledWithin, Timer } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
 import { type DueNotification, type InFlight, type OutboxAnswer, statusOf } from '../../protocol/wire/outbox';
-import { downgradeReport, downgradeRequest, upgradeAnswer } from '../../protocol/wire/outbox-of-0.5';
+import { downgradeReport, downgradeRequest, shouldSendMail, upgradeAnswer } from '../../protocol/wire/outbox-of-0.5';
 import { SECRET_CHARS } from '../../protocol/wire/proof';
 import { type Channel, type Outcome, SKIPPED } from '../channels/channel';
 import { ChannelMonitor } from './channel-monitor';
+import { pageContentOf } from './page-content';
+import { ReceiptPoller } from './receipt-poller';
+import { StallWatch } from './stall-watch';
 
 export interface SenderOptions {
   readonly connect: (hooks: SessionHooks & { readonly onPushesDue: () => void }) => Client;
@@ -32,6 +37,9 @@ export interface SenderOptions {
   readonly channels: { readonly 'web-push': Channel } & { readonly [Name in ChannelName]?: Channel | undefined };
   /** Derives 32 secret bytes that are the same at every gateway, so that a mail that is sent twice contains the same code. */
   readonly derive: (purpose: string) => Uint8Array;
+  /** Returns the web app's URL, and the path below it of the link that acknowledges a page. */
+  readonly chatUrl: () => string;
+  readonly pageLinkOf: (page: PageReference) => string;
   readonly machine: Pick<Machine, 'clock' | 'timers'>;
   readonly log: Logger;
 }
@@ -46,6 +54,7 @@ const CLOSE_TIMEOUT_MS = 1000;
 const WARN_MS = 60_000;
 /** After a server has refused the poll of 0.6.0, the gateway polls and reports as 0.5.0 does for this long. */
 const OLD_PROTOCOL_MS = 10_000;
+const PAGE_ID_BYTES = 12;
 
 export class OutboxSender {
   /** Whether anybody may have a contact method. True until the first poll says otherwise. */
@@ -53,7 +62,8 @@ export class OutboxSender {
   private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly monitors = new Map<ChannelName, ChannelMonitor>();
   private readonly timer: Timer;
-  private readonly inFlight = new Map<number, InFlight>();
+  private readonly inFlight = new Map<number, InFlight & { readonly attempt: AbortController }>();
+  private readonly receipts: ReceiptPoller;
   /** The log position up to which chat events have been checked for notifications to send. */
   private after = 0;
   private isQuerying = false;
@@ -68,6 +78,14 @@ export class OutboxSender {
 
   constructor(private readonly options: SenderOptions) {
     this.timer = new Timer(options.machine, () => void this.poll());
+    this.receipts = new ReceiptPoller(
+      options.machine,
+      async ({ channel, receipt }) => (await options.channels[channel]?.isAcknowledged?.(receipt)) ?? false,
+      async (page) => {
+        const outcome = await this.connection?.session.post({ type: 'acknowledge-page', ...page });
+        return outcome !== undefined && this.connection !== undefined;
+      },
+    );
     this.open();
   }
 
@@ -80,6 +98,7 @@ export class OutboxSender {
     const { connection } = this;
     this.connection = undefined;
     for (const monitor of this.monitors.values()) monitor.close();
+    this.receipts.update([]);
     this.timer.clear();
     this.cancelRetry();
     this.cancelQuery();
@@ -125,27 +144,32 @@ export class OutboxSender {
 
   private async poll(): Promise<void> {
     const { connection, after } = this;
+    const { machine } = this.options;
     if (!connection) return;
     this.isQuerying = true;
     this.isStale = false;
-    this.sentMs = this.options.machine.clock.monotonicMs();
+    this.sentMs = machine.clock.monotonicMs();
     const isOld = this.sentMs < this.oldProtocolUntilMs;
-    const request = {
-      type: 'outbox',
-      after,
-      channels: [...this.monitors.keys()],
-      inFlight: [...this.inFlight.values()],
-    } as const;
+    const channels = [...this.monitors].filter(([, { pauseMs }]) => isOld || pauseMs === 0).map(([name]) => name);
+    const resumeMs = [...this.monitors.values()].map(({ pauseMs }) => pauseMs || Number.POSITIVE_INFINITY);
+    const request = { type: 'outbox', after, channels, inFlight: [...this.inFlight.values()] } as const;
+    const watch = new StallWatch(machine);
     const reply = await this.query(connection.client, isOld ? downgradeRequest(request) : request);
     const answer = reply?.type === 'pushes' || reply?.type === 'mails' ? upgradeAnswer(reply) : reply;
-    let againMs = answer?.type === 'outbox' ? await this.onAnswer(connection.session, answer, isOld) : ERROR_RETRY_MS;
-    if (isOld) againMs = Math.min(againMs ?? OLD_PROTOCOL_MS, OLD_PROTOCOL_MS);
+    // An answer that has waited in the socket of a frozen process is out of date.
+    const isOutdated = watch.end();
+    const againMs = isOutdated
+      ? 0
+      : answer?.type === 'outbox'
+        ? await this.onAnswer(connection.session, answer, isOld)
+        : ERROR_RETRY_MS;
     this.isQuerying = false;
     const code = answer?.type === 'error' && answer.code;
-    if (code === 'upgrading') this.oldProtocolUntilMs = this.options.machine.clock.monotonicMs() + OLD_PROTOCOL_MS;
+    if (code === 'upgrading') this.oldProtocolUntilMs = machine.clock.monotonicMs() + OLD_PROTOCOL_MS;
     if (code === 'not-allowed') this.onRefused();
     else if (this.isStale || code === 'upgrading') this.querySoon();
-    else if (againMs !== undefined) this.querySoon(againMs);
+    else
+      this.querySoon(Math.min(againMs ?? Number.POSITIVE_INFINITY, ...resumeMs, ...(isOld ? [OLD_PROTOCOL_MS] : [])));
   }
 
   /** @returns the reply; undefined if the sender was closed meanwhile */
@@ -166,11 +190,14 @@ export class OutboxSender {
     const { vapid, log } = this.options;
     const { sender } = statusOf(answer, 'web-push');
     this.isInUse = answer.isInUse;
+    this.receipts.update(answer.receipts);
+    for (const id of answer.obsolete) this.inFlight.get(id)?.attempt.abort();
     for (const notification of answer.due) void this.attempt(session, notification, isOld);
     if (sender === 'you' && !this.isSending) log.info('this gateway now sends the pushes of the cluster');
     this.isSending = sender === 'you';
+    // The offers come first, because the pages of a cluster that has a push sender do not wait for channels without one.
+    if (!isOld || sender !== 'nobody') this.offerChannels(session, answer, isOld);
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
-    this.offerChannels(session, answer, isOld);
     if (sender === 'another') return answer.againMs;
     const posts = notifications.map((notification) => session.post({ type: 'add-notification', ...notification }));
     // If a notification was not committed, as when another gateway briefly took over, poll again from the same log position.
@@ -181,45 +208,72 @@ export class OutboxSender {
     return answer.againMs;
   }
 
-  /** Offers to send the channels that need a sender. The servers trigger the next poll themselves if that changes anything. */
+  /** Offers each channel, and again when its problem changes. The servers trigger the next poll if that changes anything. */
   private offerChannels(session: ChatSession, answer: OutboxAnswer, isOld: boolean): void {
-    for (const [channel, monitor] of this.monitors) {
-      const { problem } = monitor;
-      if (channel === 'web-push' || !monitor.shouldOffer(statusOf(answer, channel))) continue;
-      if (!isOld) void session.post({ type: 'offer-channel', channel, problem });
-      else if (channel === 'mail') void session.post({ type: 'send-mail', problem });
+    for (const [channel, { problem }] of this.monitors) {
+      const status = statusOf(answer, channel);
+      if (isOld && channel === 'mail' && shouldSendMail(status, problem))
+        void session.post({ type: 'send-mail', problem });
+      if (!isOld && channel !== 'web-push' && status.offered !== problem)
+        void session.post({ type: 'offer-channel', channel, problem });
     }
   }
 
-  private async attempt(session: ChatSession, notification: DueNotification, isOld: boolean): Promise<void> {
-    const { channel, id, person, kind, sent } = notification;
-    this.inFlight.set(id, { channel, id, person });
-    const { result, detail: answered, ended: handled } = await this.send(session, notification);
-    const detail = clipped(answered, MAX_PROBLEM_UNITS);
-    const ended = notification.ended
-      .filter(({ position }) => handled?.includes(position) ?? true)
-      .map(({ position, time }) => ({ position, time }));
-    const report = { type: 'report-attempt', channel, id, result, detail, sent, ended } as const;
-    await session.post(isOld ? downgradeReport(report, kind) : report);
+  private async attempt(session: ChatSession, due: DueNotification, isOld: boolean): Promise<void> {
+    const { channel, id, person, kind, sent } = due;
+    const attempt = new AbortController();
+    const page = kind === 'page' ? sent[0]?.position : undefined;
+    this.inFlight.set(id, { channel, id, person, page, attempt });
+    const watch = page === undefined ? undefined : new StallWatch(this.options.machine, () => attempt.abort());
+    const outcome = await this.send(session, due, attempt.signal);
+    watch?.end();
+    // An attempt that this gateway has aborted says nothing about the service. If its page is still due, the next poll has it.
+    if (outcome.result === 'accepted' || !attempt.signal.aborted) {
+      this.noteOutcome(due, outcome);
+      const report = reportOf(due, outcome);
+      await session.post(isOld ? downgradeReport(report, kind) : report);
+    }
     this.inFlight.delete(id);
     this.querySoon();
   }
 
-  private async send(session: ChatSession, notification: DueNotification): Promise<Outcome> {
-    const { derive, machine, log } = this.options;
-    const { id, kind, address, channel, nick, invitation } = notification;
-    const monitor = this.monitors.get(channel) as ChannelMonitor;
+  private async send(session: ChatSession, due: DueNotification, signal: AbortSignal): Promise<Outcome> {
+    const { derive, channels, chatUrl, pageLinkOf } = this.options;
+    const { id, kind, address, channel } = due;
     const length = kind === 'invitation' ? SECRET_CHARS.link : kind === 'code' ? SECRET_CHARS.mailCode : 0;
     const code = length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
     if (code && (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;
-    // A channel's modules are loaded at its first use, which can fail.
-    const outcome = await monitor.channel
-      .send({ ...notification, code })
-      .catch((error): Outcome => ({ result: 'retry', detail: String(error) }));
-    monitor.onOutcome(outcome);
+    const { position, time } = due.sent[0] ?? due.ended[0] ?? {};
+    // The ID is derived from the secret, because two clusters may share one account at a service.
+    const pageId = hexOf(derive(`page ${id} ${position}`).subarray(0, PAGE_ID_BYTES));
+    const stepId = `${pageId}-${time}${kind === 'dismissal' ? '-over' : ''}`;
+    try {
+      const page = due.page && pageContentOf(due, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
+      return await (channels[channel] as Channel).send({ ...due, pageId, stepId, page, code }, signal);
+    } catch (error) {
+      // A channel's modules are loaded at its first use, which can fail.
+      return { result: 'retry', detail: String(error) };
+    }
+  }
+
+  private noteOutcome({ channel, nick, invitation }: DueNotification, outcome: Outcome): void {
+    const { machine, log } = this.options;
+    this.monitors.get(channel)?.onOutcome(outcome);
     const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);
-    return outcome;
   }
+}
+
+function reportOf({ channel, id, sent, ended, page }: DueNotification, outcome: Outcome): CommandOf<'report-attempt'> {
+  const { result, receipt } = outcome;
+  const handled = ended.filter(({ position }) => outcome.ended?.includes(position) ?? true);
+  return {
+    ...{ type: 'report-attempt', channel, id, result, detail: clipped(outcome.detail, MAX_PROBLEM_UNITS), sent },
+    ended: handled.map(({ position, time }) => ({ position, time })),
+    receipt:
+      page && receipt
+        ? { method: id, room: page.room, index: page.index, revision: page.revision, receipt }
+        : undefined,
+  };
 }

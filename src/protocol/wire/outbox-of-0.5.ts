@@ -11,6 +11,7 @@ import { CHANNELS, type NotificationKind } from '../../chat/values/outbox';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 import {
+  type ChannelStatus,
   type DueNotification,
   EndedNotification,
   type InFlight,
@@ -90,7 +91,7 @@ export function upgradeRequest(request: PushesRequest | MailsRequest): OutboxReq
 }
 
 export function downgradeAnswer(answer: OutboxAnswer, type: 'pushes' | 'mails'): PushesAnswer | MailsAnswer {
-  const { channels, due, ...scan } = answer;
+  const { channels, due, obsolete, receipts, ...scan } = answer;
   const pushes = due.flatMap(({ id, kind, address, keys, person, nick, messages, ended }): DuePush[] => {
     const isReminder = kind === 'reminder' || undefined;
     return keys
@@ -133,12 +134,31 @@ export function downgradeRequest({ after, channels, inFlight }: Omit<OutboxReque
 
 export function upgradeAnswer(answer: PushesAnswer | MailsAnswer): OutboxAnswer {
   const { id, sender, isInUse, notifications, through, saved, againMs } = answer;
-  const scan = { type: 'outbox', id, isInUse, notifications, through, saved, againMs } as const;
+  const scan = {
+    type: 'outbox',
+    id,
+    isInUse,
+    notifications,
+    through,
+    saved,
+    againMs,
+    obsolete: [],
+    receipts: [],
+  } as const;
   const ofPushes = { channel: 'web-push', sender, problem: '' } as const;
   const pushes = answer.pushes.map(upgradePush);
   if (answer.type === 'pushes') return { ...scan, channels: [ofPushes], due: pushes };
   const ofMail = { channel: 'mail', sender: answer.hasMailer ? sender : 'nobody', problem: answer.problem } as const;
   return { ...scan, channels: [ofPushes, ofMail], due: [...pushes, ...answer.mails.map(upgradeMail)] };
+}
+
+/**
+ * Whether a gateway should send `send-mail`: because nobody sends mail, because its own problem as the sender has changed, or
+ * to take over from a gateway whose mail server fails.
+ * @param own why this gateway cannot use its mail server, or ''
+ */
+export function shouldSendMail({ sender, problem }: ChannelStatus, own: string): boolean {
+  return sender === 'nobody' || (own !== problem && (sender === 'you' || own === ''));
 }
 
 function upgradePush(push: DuePush): DueNotification {

@@ -2,12 +2,12 @@
 
 import { Address, MAX_NOTIFICATIONS, NOTIFIED_MESSAGE, PUSH_KEYS } from '../../chat/features/outbox/contact-methods';
 import { NEW_NOTIFICATION, QueueEntry } from '../../chat/features/outbox/queue';
-import { ChannelName, NotificationKind } from '../../chat/values/outbox';
+import { ChannelName, NotificationKind, PAGE_REFERENCE, Receipt } from '../../chat/values/outbox';
 import { count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 
-/** A notification that a gateway is still sending. `person` is the numeric ID of its recipient. */
-const InFlight = record({ channel: ChannelName, id: count, person: count });
+/** A notification that a gateway is still sending. `person` is the numeric ID of its recipient. `page` is the position of a page's message. */
+const InFlight = record({ channel: ChannelName, id: count, person: count, page: optional(count) });
 export type InFlight = Of<typeof InFlight>;
 
 /**
@@ -18,7 +18,7 @@ export const OutboxRequest = typed('outbox', {
   id: count,
   after: count,
   channels: listOf(ChannelName, 32),
-  inFlight: listOf(InFlight, 1024),
+  inFlight: listOf(InFlight, 768),
 });
 export type OutboxRequest = Of<typeof OutboxRequest>;
 
@@ -30,6 +30,22 @@ export const EndedNotification = record({
   why: oneOf(['read', 'deleted', 'other', 'quietly']),
 });
 export type EndedNotification = Of<typeof EndedNotification>;
+
+/** What a gateway needs for a page besides its message. The texts are sentences for the recipient. */
+const PageFacts = record({
+  ...PAGE_REFERENCE,
+  /** Why this person is paged. */
+  reason: text,
+  /** Since when an alert fires, in the recipient's time zone; '' for other messages. */
+  since: text,
+  /** Names or counts the other alerts that the page covers; '' if there are none. */
+  others: text,
+});
+export type PageFacts = Of<typeof PageFacts>;
+
+/** A page that its service is asked about, because it can be acknowledged in the service's own app. */
+const OpenReceipt = record({ channel: ChannelName, ...PAGE_REFERENCE, receipt: Receipt });
+export type OpenReceipt = Of<typeof OpenReceipt>;
 
 /** The next notification for one address. */
 const DueNotification = record({
@@ -48,6 +64,8 @@ const DueNotification = record({
   /** The entries of the contact method's queue that are announced, and those that are withdrawn. */
   sent: listOf(QueueEntry, MAX_NOTIFICATIONS),
   ended: listOf(EndedNotification, MAX_NOTIFICATIONS),
+  /** Set for a page, and for the test of a pager. */
+  page: optional(PageFacts),
   /** The invited person's nick and first room, which go into the link. */
   invitation: optional(record({ nick: text, room: text })),
 });
@@ -56,8 +74,11 @@ export type DueNotification = Of<typeof DueNotification>;
 /** Which gateway sends a channel. `you` is the one that has asked. */
 export const Sender = oneOf(['you', 'nobody', 'another']);
 
-/** `problem` is why the channel's last sender has said that it cannot use the service; '' if it can. */
-const ChannelStatus = record({ channel: ChannelName, sender: Sender, problem: text });
+/**
+ * `problem` is why the channel's sender cannot use the service; '' if it can. `offered` is the same for the gateway that has
+ * asked, and is missing if that has not offered the channel.
+ */
+const ChannelStatus = record({ channel: ChannelName, sender: Sender, problem: text, offered: optional(text) });
 export type ChannelStatus = Of<typeof ChannelStatus>;
 
 /** The fields of an answer that tell the push sender which notifications new messages cause. */
@@ -77,6 +98,9 @@ export const OutboxAnswer = typed('outbox', {
   ...SCAN,
   /** The notifications of the channels that this gateway sends, the most urgent first. */
   due: listOf(DueNotification),
+  /** The contact methods whose page in flight has been acknowledged or has ended meanwhile, so that its attempt is given up. */
+  obsolete: listOf(count),
+  receipts: listOf(OpenReceipt),
   /** The delay before the next poll, unless `pushes-due` arrives earlier. */
   againMs: optional(count),
 });

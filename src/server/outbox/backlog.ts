@@ -108,5 +108,5 @@ export class Backlog {
 const NOTHING: Choice = { chosen: [], againMs: Number.POSITIVE_INFINITY };
 
 function rankOf({ due }: Chosen): number {
-  return KINDS[due.type === 'withdraw' ? 'message' : due.kind].rank;
+  return due.type === 'withdraw' ? KINDS.message.rank : due.rank;
 }

@@ -12,7 +12,8 @@ import {
   rulesOf,
 } from '../../chat/features/outbox/contact-methods';
 import { MailSettings } from '../../chat/features/outbox/mail-state';
-import { MAX_RETRY_MS } from '../../chat/features/outbox/queue';
+import { pagerOf } from '../../chat/features/outbox/pager-state';
+import { isTrustedPage, MAX_RETRY_MS } from '../../chat/features/outbox/queue';
 import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
 import { isPaused } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
@@ -51,21 +52,36 @@ const UNREAD_MS = 15 * 60_000;
 export const KINDS = {
   'security-notice': { rank: 0, heldBy: 'nothing', canEnd: false },
   test: { rank: 0, heldBy: 'nothing', canEnd: false },
-  page: { rank: 1, heldBy: 'pause', canEnd: true },
-  message: { rank: 2, heldBy: 'attention', canEnd: true },
-  reminder: { rank: 2, heldBy: 'attention', canEnd: true },
+  page: { rank: 2, heldBy: 'pause', canEnd: true },
+  message: { rank: 3, heldBy: 'attention', canEnd: true },
+  reminder: { rank: 3, heldBy: 'attention', canEnd: true },
 } as const;
 export type QueuedKind = keyof typeof KINDS;
 
-export function kindOf(chat: ChatState, actor: Actor, notification: QueuedNotification): QueuedKind {
-  if (isTest(chat, actor.person, notification)) return 'test';
+/** The rank of a page of Synod itself or of a trusted webhook. No member's urgent messages can delay it. */
+const TRUSTED_PAGE_RANK = 1;
+
+export function kindOf(
+  chat: ChatState,
+  person: PersonKey,
+  method: ContactMethod,
+  notification: QueuedNotification,
+): QueuedKind {
+  const actor = { person, device: method.device };
+  const pager = pagerOf(chat, method);
+  if (pager ? pager.test?.position === notification.position : isTest(chat, person, notification)) return 'test';
   if (isSecurityNoticeOn(chat, actor, notification)) return 'security-notice';
   if (notification.isReminder) return 'reminder';
   return escalationOf(chat, actor.person, notification) ? 'page' : 'message';
 }
 
 export type Due =
-  | { readonly type: 'announce'; readonly kind: QueuedKind; readonly notifications: readonly QueuedNotification[] }
+  | {
+      readonly type: 'announce';
+      readonly kind: QueuedKind;
+      readonly rank: number;
+      readonly notifications: readonly QueuedNotification[];
+    }
   | { readonly type: 'withdraw'; readonly notifications: readonly EndedNotification[] }
   | { readonly type: 'later'; readonly afterMs: number }
   | { readonly type: 'paused' };
@@ -77,29 +93,30 @@ export type Due =
  */
 export function dueOf(chat: ChatState, contact: Contact, method: ContactMethod, time: number): Due | undefined {
   const { person } = contact;
-  const queue = method.notifications.map((one) => ({
-    ...one,
-    kind: kindOf(chat, { person, device: method.device }, one),
-  }));
-  const backoffMs = leftOf(method.retryAt - time, MAX_RETRY_MS);
-  const ended = queue.flatMap((one) => {
-    const why = KINDS[one.kind].canEnd && whyOver(chat, contact, method, one);
-    return why ? endedNotification(chat, contact, one, why) : [];
-  });
-  if (ended.length > 0) return after(backoffMs, { type: 'withdraw', notifications: ended });
-
-  const waiting = queue.filter(({ isShown }) => !isShown);
-  const [first] = waiting.toSorted((a, b) => KINDS[a.kind].rank - KINDS[b.kind].rank);
-  if (!first) return undefined;
-  const { heldBy } = KINDS[first.kind];
-  const obeysPause = heldBy === 'attention' || (heldBy === 'pause' && !allowsUrgent(chat, person));
-  if (obeysPause && isPaused(chat.table(Settings).of(person), time)) return { type: 'paused' };
   const { sendsDigests } = rulesOf(method);
+  const queue = method.notifications.map((one) => {
+    const kind = kindOf(chat, person, method, one);
+    const rank = kind === 'page' && isTrustedPage(chat, one) ? TRUSTED_PAGE_RANK : KINDS[kind].rank;
+    return { ...one, kind, rank, why: KINDS[kind].canEnd ? whyOver(chat, contact, method, one) : undefined };
+  });
+  const ended = queue.flatMap((one) => (one.why ? endedNotification(chat, contact, one, one.why) : []));
+  const waiting = queue.filter(({ isShown, why }) => !isShown && !why);
+  const [first] = waiting.toSorted((a, b) => a.rank - b.rank);
+  const heldBy = first && KINDS[first.kind].heldBy;
+  const obeysPause = heldBy === 'attention' || (heldBy === 'pause' && !allowsUrgent(chat, person));
+  const isHeld = obeysPause && isPaused(chat.table(Settings).of(person), time);
+  const backoffMs = leftOf(method.retryAt - time, MAX_RETRY_MS);
+  // A dismissal goes before ordinary notifications. It does not go before a page, which it would block if it kept failing.
+  if (ended.length > 0 && (!first || isHeld || heldBy === 'attention'))
+    return after(backoffMs, { type: 'withdraw', notifications: ended });
+  if (!first) return undefined;
+  if (isHeld) return { type: 'paused' };
+
   const unreadMs = sendsDigests ? leftOf(first.time + UNREAD_MS - time, UNREAD_MS) : activeMs(chat, contact, time);
   const fitsDigest = ({ kind }: typeof first) => sendsDigests && kind !== 'page' && kind !== 'test';
   const notifications = fitsDigest(first) ? waiting.filter(fitsDigest) : [first];
   const waitMs = Math.max(backoffMs, heldBy === 'attention' ? unreadMs : 0);
-  return after(waitMs, { type: 'announce', kind: first.kind, notifications });
+  return after(waitMs, { type: 'announce', kind: first.kind, rank: first.rank, notifications });
 }
 
 function after(afterMs: number, due: Due): Due {
@@ -127,13 +144,14 @@ export function endedNotification(
  * Whether a notification no longer applies, because the recipient cannot read its message any more or has muted the
  * room. A reminder ignores muting, and stops applying when it is removed. A page for an urgent message also stops
  * applying when the message is acknowledged or its sender is locked out.
+ * @param canEnd false for a kind that is lost only with its recipient's access
  */
-export function isLost(chat: ChatState, actor: Actor, notification: QueuedNotification): boolean {
+export function isLost(chat: ChatState, actor: Actor, notification: QueuedNotification, canEnd = true): boolean {
   const person = chat.people.get(actor.person) as Person;
   // Do not notify an account that is locked out, or a device that is unconfirmed. They can still have contact methods:
   // when an account is suspended after a theft, these are kept, so that they work again once the owner is confirmed.
   if (isLockedOut(chat, person.number) || chat.credentialWithKey(actor.device)?.isUnconfirmed) return true;
-  if (isTest(chat, person.key, notification)) return !mayRead(chat, actor, notification.room);
+  if (!canEnd) return !mayRead(chat, actor, notification.room);
   if (notification.isReminder)
     return (
       !mayRead(chat, actor, notification.room) ||
@@ -169,6 +187,8 @@ function whyOver(
   const isGone = isLost(chat, { person: key, device }, notification);
   // Reading an urgent message, or being active elsewhere, does not acknowledge it.
   if (escalationIn(chat, key, notification)) return isGone ? (isShown ? 'other' : 'quietly') : undefined;
+  // A pager has nothing but pages, so this was a page or a test whose message no longer pages anybody.
+  if (!rulesOf(method).carries.includes('message')) return 'other';
   if (rulesOf(method).sendsDigests) {
     const isWanted =
       chat.table(MailSettings).of(key).unread && !hasRead(chat, chat.people.get(key) as Person, notification);

@@ -7,14 +7,15 @@ import { Credentials } from '../../chat/state/credentials';
 import type { Person } from '../../chat/state/people';
 import type { EventRun } from '../../chat/values/events';
 import { storedDetails } from '../../chat/values/notified';
+import { isPagerService } from '../../chat/values/outbox';
 import { DELETED_TEXT, EXPIRED_FIELDS, EXPIRED_TEXT } from '../../chat/values/retention';
 import { clipped, Texts } from '../../chat/values/text';
 import type { DueNotification } from '../../protocol/wire/outbox';
 import type { ServerContext } from '../state/context';
 import { presentViewOf } from '../state/delivery';
 import type { Chosen } from './backlog';
-import { endedNotification, isLost, type QueuedKind } from './due';
-import { asPage } from './pages';
+import { endedNotification, isLost, KINDS, type QueuedKind } from './due';
+import { asPage, pageFactsOf } from './pages';
 
 /** A message's text is truncated to this many UTF-16 code units before it is handed to a gateway. */
 const MESSAGE_UNITS = 1000;
@@ -28,16 +29,27 @@ export type MessageAt = (position: number) => EventRun | undefined;
 
 /**
  * Builds the notification that was chosen for a contact method.
+ * @param time the log's wall time
  * @returns undefined if its recipient has lost access to it while its messages were read from disk
  */
-export function notificationOf(chat: ChatState, chosen: Chosen, messageAt: MessageAt): DueNotification | undefined {
+export function notificationOf(
+  chat: ChatState,
+  chosen: Chosen,
+  messageAt: MessageAt,
+  time: number,
+): DueNotification | undefined {
   const { contact, method, due } = chosen;
   const { number: id, address, device, p256dh, auth, form } = method;
   const { key, number: person, nick } = chat.people.get(contact.person) as Person;
   const keys = isPushForm(form) ? { p256dh, auth, form } : undefined;
   const dismissal = { channel: channelOf(method), id, kind: 'dismissal', address, keys, person, nick } as const;
-  if (due.type === 'withdraw') return { ...dismissal, messages: [], sent: [], ended: due.notifications };
-  const readable = due.notifications.filter((one) => !isLost(chat, { person: key, device }, one));
+  // A pager's service needs a request for each page that is withdrawn.
+  const isPager = isPagerService(dismissal.channel);
+  if (due.type === 'withdraw')
+    return { ...dismissal, messages: [], sent: [], ended: due.notifications.slice(0, isPager ? 1 : undefined) };
+  const readable = due.notifications.filter(
+    (one) => !isLost(chat, { person: key, device }, one, KINDS[due.kind].canEnd),
+  );
   if (readable.length === 0) return undefined;
 
   const withTexts = !rulesOf(method).isReadByService || chat.table(MailService).of().withTexts;
@@ -46,8 +58,14 @@ export function notificationOf(chat: ChatState, chosen: Chosen, messageAt: Messa
   // A device shows a message under the message's own position. A notification that an edit has caused has the edit's later
   // position, so it could never be withdrawn, and ends when it is sent.
   const ended = found.filter(({ one, run }) => run?.position !== one.position);
+  const [first] = announced;
+  const isAcknowledgeable = due.kind === 'page' || (due.kind === 'test' && isPager);
   return {
     ...dismissal,
+    page:
+      first && isAcknowledgeable
+        ? pageFactsOf(chat, contact.person, id, messageAt(first.one.position) as EventRun, { withTexts, time })
+        : undefined,
     kind: announced.length > 0 ? due.kind : 'dismissal',
     messages: announced.map(({ run }) => presentViewOf(run, key, chat)),
     sent: announced.map(({ one: { position, time } }) => ({ position, time })),

@@ -12,19 +12,28 @@ import {
   touchedContacts,
 } from '../../chat/features/outbox/contact-methods';
 import { TransactionalMails } from '../../chat/features/outbox/mail-state';
-import { offerOf, senderOf } from '../../chat/features/outbox/senders';
+import { Pagers } from '../../chat/features/outbox/pager-state';
+import { ChannelOffers, presentOffer, senderOf } from '../../chat/features/outbox/senders';
 import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
 import type { Applied } from '../../chat/state/applied';
 import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
 import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../chat/values/outbox';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { ChannelStatus, DueNotification, OutboxAnswer, OutboxRequest } from '../../protocol/wire/outbox';
+import type {
+  ChannelStatus,
+  DueNotification,
+  InFlight,
+  OpenReceipt,
+  OutboxAnswer,
+  OutboxRequest,
+} from '../../protocol/wire/outbox';
 import { editedMessage, type Missed, readMissed } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { Backlog, type Chosen } from './backlog';
+import { isLost, kindOf } from './due';
 import { dueTransactionalMails, notificationOf } from './notifications';
 import { findNotifications, notifyingRanges } from './recipients';
 
@@ -150,7 +159,7 @@ export class OutboxRequests {
     const messageAt = (position: number) => shown([work.messages.get(position) ?? []].flat())[0];
     const queued = work.chosen
       .filter(({ method }) => methodNumbered(chat, method.number))
-      .flatMap((one) => notificationOf(chat, one, messageAt) ?? []);
+      .flatMap((one) => notificationOf(chat, one, messageAt, this.context.logClock.now.time) ?? []);
     const due = [...queued, ...this.transactionalMails(request, queued)].filter(({ channel }) => sends(channel));
     const againMs = through < work.missed.through ? 0 : work.againMs;
     const answer: OutboxAnswer = {
@@ -162,6 +171,10 @@ export class OutboxRequests {
       through,
       saved: chat.table(PushSender).of().position,
       due,
+      obsolete: request.inFlight.filter((one) => this.isObsolete(one)).map(({ id }) => id),
+      receipts: CHANNEL_NAMES.filter((one) => senderOf(chat, one) === client.session).flatMap((one) =>
+        this.openReceipts(one),
+      ),
       againMs: Number.isFinite(againMs) ? againMs : undefined,
     };
     return { answer, lookedAt: lookedAt + work.lookedAt };
@@ -178,16 +191,38 @@ export class OutboxRequests {
     return waiting.slice(0, Math.max(0, CHANNELS.mail.maxInFlight - taken.length));
   }
 
+  /** Whether an attempt is for a page that has ended since it began. */
+  private isObsolete({ id, page }: InFlight): boolean {
+    if (page === undefined) return false;
+    const { chat } = this.context;
+    const { person = '', method } = methodNumbered(chat, id) ?? {};
+    const queued = method?.notifications.find(({ position }) => position === page);
+    if (!method || !queued) return true;
+    return kindOf(chat, person, method, queued) !== 'page' || isLost(chat, { person, device: method.device }, queued);
+  }
+
+  private openReceipts(channel: ChannelName): readonly OpenReceipt[] {
+    const { chat, logClock } = this.context;
+    const receipts = chat
+      .table(Pagers)
+      .find('polled', channel)
+      .flatMap((one) => one.receipts);
+    return receipts.filter(({ until }) => logClock.now.monotonicTime < until).map((one) => ({ ...one, channel }));
+  }
+
   private statusFor({ session }: AssignedClient, channel: ChannelName): ChannelStatus {
     const { chat } = this.context;
     const present = senderOf(chat, channel);
     const sender = present === session ? 'you' : present === '' ? 'nobody' : 'another';
-    return { channel, sender, problem: offerOf(chat, channel).problem };
+    const offered = chat.table(ChannelOffers).get(`${channel} ${session}`)?.problem;
+    return { channel, sender, problem: presentOffer(chat, channel)?.problem ?? '', offered };
   }
 
   private situation(): string {
     const { chat } = this.context;
-    const senders = CHANNEL_NAMES.map((channel) => `${senderOf(chat, channel)} ${offerOf(chat, channel).problem}`);
+    const senders = CHANNEL_NAMES.map(
+      (channel) => `${senderOf(chat, channel)} ${presentOffer(chat, channel)?.problem}`,
+    );
     return `${chat.table(Contacts).size > 0} ${chat.cluster.version} ${senders}`;
   }
 }

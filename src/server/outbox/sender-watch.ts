@@ -1,17 +1,18 @@
 /**
- * Watches the one gateway that sends all notifications (ADR 46). If it falls silent, its session is marked as offline,
+ * Watches the gateways that send notifications (ADR 46). If one falls silent, its session is marked as offline,
  * so that another gateway takes over. The usual session timeout, half a minute or more, is too long for an urgent
  * message. Replacing a gateway that is in fact alive only causes duplicate notifications.
  */
 
 import { senderOf } from '../../chat/features/outbox/senders';
 import { type Session, serverOf } from '../../chat/state/sessions';
+import { CHANNEL_NAMES } from '../../chat/values/outbox';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../state/context';
 
 export class SenderWatch {
-  /** When the sending gateway was last known to be alive. Time during which this server cannot observe it does not count as silence. */
-  private aliveMs: number;
+  /** When each sending gateway was last known to be alive. Time during which this server cannot observe it does not count as silence. */
+  private aliveMs = new Map<string, number>();
 
   /**
    * @param isServing returns false while this server lags behind the log. Silence does not count then, because the
@@ -20,17 +21,20 @@ export class SenderWatch {
   constructor(
     private readonly context: ServerContext,
     private readonly isServing: () => boolean,
-  ) {
-    this.aliveMs = context.nowMs();
-  }
+  ) {}
 
   tick(nowMs: number): void {
     const { chat, options, propose } = this.context;
-    const sender = chat.sessions.get(senderOf(chat, 'web-push'));
-    this.aliveMs = sender && this.isServing() ? Math.max(this.aliveMs, this.heardMs(sender, nowMs)) : nowMs;
-    if (!sender || nowMs - this.aliveMs < options.limits.server.senderSilenceMs) return;
-    this.aliveMs = nowMs;
-    propose([encodeEntry({ type: 'unassign', session: sender.id, assignment: sender.assignment })]);
+    const before = this.aliveMs;
+    this.aliveMs = new Map();
+    if (!this.isServing()) return;
+    for (const sender of new Set(
+      CHANNEL_NAMES.flatMap((channel) => chat.sessions.get(senderOf(chat, channel)) ?? []),
+    )) {
+      const aliveMs = Math.max(before.get(sender.id) ?? nowMs, this.heardMs(sender, nowMs));
+      if (nowMs - aliveMs < options.limits.server.senderSilenceMs) this.aliveMs.set(sender.id, aliveMs);
+      else propose([encodeEntry({ type: 'unassign', session: sender.id, assignment: sender.assignment })]);
+    }
   }
 
   /**

@@ -240,8 +240,12 @@ export class Scene {
    */
   private async untilExpired(): Promise<void> {
     const isDue = (chat: ChatState) =>
-      [...chat.roomsByKey.values()].some((room) => dueFloor(room, retentionOf(chat, room), chat.monotonicTime + SETTLE_MS));
-    await this.run.until(() => !this.run.cluster.running.some(({ core }) => isDue((core as unknown as CoreInternals).context.chat)));
+      [...chat.roomsByKey.values()].some((room) =>
+        dueFloor(room, retentionOf(chat, room), chat.monotonicTime + SETTLE_MS),
+      );
+    await this.run.until(
+      () => !this.run.cluster.running.some(({ core }) => isDue((core as unknown as CoreInternals).context.chat)),
+    );
   }
 
   private async search(window: Window): Promise<void> {

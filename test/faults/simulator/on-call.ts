@@ -368,6 +368,8 @@ export class OnCall {
           vapid: VAPID,
           channels: { 'web-push': webPushChannel(webMessage, deliver) },
           derive: () => new Uint8Array(32),
+          chatUrl: () => 'https://chat.example/',
+          pageLinkOf: () => 'ack',
           machine,
           log: cluster.logOf(machine.host.name),
         },

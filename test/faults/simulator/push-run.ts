@@ -74,6 +74,8 @@ export class PushRun {
       vapid: VAPID,
       channels: { 'web-push': webPushChannel(webMessage, deliver) },
       derive: () => new Uint8Array(32),
+      chatUrl: () => 'https://chat.example/',
+      pageLinkOf: () => 'ack',
       machine,
       log,
     });

@@ -2,7 +2,7 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import { mailMethodOf } from '../../../src/chat/features/outbox/mail-state';
-import { mailProblem, senderOf } from '../../../src/chat/features/outbox/senders';
+import { channelProblem, senderOf } from '../../../src/chat/features/outbox/senders';
 import { ANONYMOUS_MS } from '../../../src/chat/state/people';
 import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
@@ -36,7 +36,7 @@ test.each([
     const world = withGateways();
     if (first !== undefined) world.does(FIRST, offer(first));
     world.does(SECOND, offer(second));
-    expect([senderOf(world.state, 'web-push'), mailProblem(world.state)]).toEqual([sender, second]);
+    expect([senderOf(world.state, 'web-push'), channelProblem(world.state, 'mail')]).toEqual([sender, second]);
   },
 );
 

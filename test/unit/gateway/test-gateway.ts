@@ -225,7 +225,13 @@ export class TestGateway {
     };
     this.http = new HttpService(
       { ...where, sharedConnection, baseLink: () => files.url },
-      { ...files, view, sealingKey: Buffer.alloc(32), gatewaySession: {} as GatewaySession },
+      {
+        ...files,
+        view,
+        openPageLink: () => undefined,
+        sealingKey: Buffer.alloc(32),
+        gatewaySession: {} as GatewaySession,
+      },
       cluster.log,
     );
     const protocols = {

@@ -136,7 +136,10 @@ class Story {
         if (kind === 'confirmation' || kind === 'invitation')
           this.does(GATEWAY, { type: 'mail-code', id, hash: hashOfCode(codeOf(id)) });
         const due = upgradeAnswer(answer).due.find((one) => one.id === id)!;
-        const message = mailMessage({ ...due, code: codeOf(id) }, 'https://chat.example/#key=k');
+        const message = mailMessage(
+          { ...due, pageId: '', stepId: '', page: undefined, code: codeOf(id) },
+          'https://chat.example/#key=k',
+        );
         if (message) written.push(message);
         const problem = message && outcome !== 'accepted' ? 'no such user' : '';
         this.does(GATEWAY, { type: 'mailed', id, ended, result: message ? outcome : 'skipped', problem });

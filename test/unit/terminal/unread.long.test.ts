@@ -298,7 +298,10 @@ test('exactly the messages that were never on screen are unread, and the divider
         if (isStill && last !== NEW && !GAP.test(last)) expect(rows(story).at(-2)).toBe(last);
       }
     }),
-    { numRuns: 8, examples: [[[...FOUND]], [[say('bob'), { what: 'page' }]], [[focus(false), { what: 'burst' }, focus(true)]]] },
+    {
+      numRuns: 8,
+      examples: [[[...FOUND]], [[say('bob'), { what: 'page' }]], [[focus(false), { what: 'burst' }, focus(true)]]],
+    },
   );
 });
 

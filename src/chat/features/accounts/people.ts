@@ -56,6 +56,7 @@ import { isWayIn } from '../credentials/passkeys';
 import { cancelLinksOf, endJoinLinks, revoke } from '../credentials/revocation';
 import { issue, renewDeviceAllowance } from '../credentials/sign-in';
 import { forgetMailSettings } from '../outbox/mail-state';
+import { Pagers, pagersOf } from '../outbox/pager-state';
 import { endClaimsOf } from '../programs/locks';
 import { type AdminResult, adminCommand, reason } from '../rooms/moderation';
 import { GuestEndDates } from './guest-end-dates';
@@ -367,7 +368,7 @@ function recoverLink(application: Application, author: Author, person: Person): 
 }
 
 /**
- * Ends the person's sessions, and revokes their devices, their e-mail contact method, the links that they created, and
+ * Ends the person's sessions, and revokes their devices, their e-mail address and pagers, the links that they created, and
  * the tokens of their bots.
  */
 export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
@@ -377,6 +378,7 @@ export function lockOut(application: Application, person: EditablePerson, refusa
   state.endCode(person);
   cancelLinksOf(application, person.key);
   forgetMailSettings(state, person.key);
+  state.table(Pagers).deleteAll(pagersOf(state, person.key));
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), refuse('owner-locked-out', person.nick));
 }

@@ -33,6 +33,7 @@ import {
 } from '../credentials/revocation';
 import { labelOf } from '../credentials/sign-in';
 import { mailMethodOf } from '../outbox/mail-state';
+import { pagersOf } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
 
 const AUTHOR = withoutCommand(NOTICE_SENDER_NICK);
@@ -134,6 +135,7 @@ export function resetPagingSettings(application: Application, person: EditablePe
     ignored.length > 0 && counted(ignored.length, 'ignored account'),
     lowered > 0 && `the lowered notification level of ${counted(lowered, 'room')}`,
     mailMethodOf(state, key) && 'your e-mail address',
+    pagersOf(state, key).length > 0 && 'your pagers',
   ].filter(Boolean);
   state.table(UrgentOptOuts).delete(key);
   state.table(Settings).merge({ key, pausedUntil: 0, quietHours: undefined, ignored: [] });

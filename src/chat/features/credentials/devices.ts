@@ -15,8 +15,10 @@ import type { ChatState } from '../../state/state';
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
+import { PAGER_SERVICES } from '../../values/pager-services';
 import { explain, refuse } from '../../values/refusals';
 import { forgetMailSettings, MailSettings, mailMethodOf } from '../outbox/mail-state';
+import { Pagers, pagersOf } from '../outbox/pager-state';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
 import { Grants, grantsOf, traceTheft } from './grants';
 import { isLastWayIn } from './passkeys';
@@ -144,6 +146,7 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   for (const row of own) revoke(application, row, refuse('device-removed', person.nick));
   if (given.stolen) disownIdentity(request, tree);
   disownMailMethod(request, tree, given);
+  disownPagers(request, tree, given);
 }).publish(
   'remove a credential of yours by its ID, name or key, or with `*` all other devices; `stolen` also ends all that made-with lists, and must be true or false if there is any',
 );
@@ -200,24 +203,44 @@ function disownIdentity({ application, state, person }: Request, stolen: readonl
   );
 }
 
+/** What a person has said when removing a device. */
+interface Theft {
+  readonly stolen?: boolean | undefined;
+  readonly since?: number | undefined;
+}
+
+/** Whether a contact method that a removed credential has set at this time may be a thief's. */
+function mayBeThiefs(state: ChatState, setAt: number, { stolen, since }: Theft): boolean {
+  return stolen !== false && setAt >= (since || state.time - THEFT_MS);
+}
+
 /**
  * Handles an e-mail address that was set with one of the removed credentials, since a thief could keep receiving messages
  * there. A recently set address is deleted, unless the person says that nothing was stolen. In all other cases, the
  * address stays and the person is asked to check it.
  */
-function disownMailMethod(
-  { application, state, person }: Request,
-  removed: readonly Credential[],
-  { stolen, since }: { readonly stolen?: boolean | undefined; readonly since?: number | undefined },
-): void {
+function disownMailMethod({ application, state, person }: Request, removed: readonly Credential[], theft: Theft): void {
   const { setBy, setAt } = state.table(MailSettings).of(person.key);
   if (!removed.some(({ id }) => id === setBy) || !mailMethodOf(state, person.key)) return;
-  const isSuspect = stolen !== false && setAt >= (since || state.time - THEFT_MS);
+  const isSuspect = mayBeThiefs(state, setAt, theft);
   if (isSuspect) forgetMailSettings(state, person.key);
   const text = isSuspect
     ? 'You get no more mail, because the removed device has set your address. Add it again under Notifications (/mail).'
     : 'Your mail still goes to the address that the removed device has set. Check it under Notifications (/mail).';
   tell(application, person.key, text);
+}
+
+/** Handles the pagers that were set with one of the removed credentials, as `disownMailMethod` does an e-mail address. */
+function disownPagers({ application, state, person }: Request, removed: readonly Credential[], theft: Theft): void {
+  for (const pager of pagersOf(state, person.key).filter(({ setBy }) => removed.some(({ id }) => id === setBy))) {
+    const { title } = PAGER_SERVICES[pager.service];
+    const isSuspect = pager.unconfirmedUntil !== undefined || mayBeThiefs(state, pager.setAt, theft);
+    if (isSuspect) state.table(Pagers).deleteAll([pager]);
+    const text = isSuspect
+      ? `Your pager (${title}) rings no more, because the removed device has set it up. Add it again under Notifications (/pager).`
+      : `Your pages still go to the pager (${title}) that the removed device has set up. Check it under Notifications (/pager).`;
+    tell(application, person.key, text);
+  }
 }
 
 /** The label of a credential in the lists of the person who created it. */
@@ -301,14 +324,17 @@ export function formatDeviceUse(row: DeviceRow, dateOf: (time: number) => string
 
 const ownDevices = query('devices', {
   summary:
-    'your credentials, oldest first; `current` marks the one that asks; with `removed`, the removed ones that have made others or set your e-mail address',
+    'your credentials, oldest first; `current` marks the one that asks; with `removed`, the removed ones that have made others or set your e-mail address or a pager',
   args: { removed: optional(flag) },
   row: { ...DEVICE_ROW, current: flag },
   advice: 'ask an admin to recover your account',
   answer: ({ state, person, actor }, { removed }) => {
     const setBy = mailMethodOf(state, person) && state.table(MailSettings).of(person).setBy;
     const hasLeftSomething = ({ id }: Credential) =>
-      id === setBy || state.table(Credentials).count('parent', id) > 0 || state.table(Grants).count('by', id) > 0;
+      id === setBy ||
+      pagersOf(state, person).some((one) => one.setBy === id) ||
+      state.table(Credentials).count('parent', id) > 0 ||
+      state.table(Grants).count('by', id) > 0;
     const rows = removed ? state.revokedOf(person).filter(hasLeftSomething) : listedOf(state, person);
     return deviceRows(state, person, rows).map((row) => ({ ...row, current: row.key === actor.device }));
   },

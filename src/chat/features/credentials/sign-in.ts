@@ -26,6 +26,7 @@ import type { MessageId } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
 import { HOST_ADMIN, type PersonKey, withoutCommand } from '../../values/ids';
 import { NOTICE_SENDER_NICK } from '../../values/names';
+import { PAGER_SERVICES, type PagerService } from '../../values/pager-services';
 import { type Refusal, refuse } from '../../values/refusals';
 import { markerOf, setMarker } from '../notifications/read-markers';
 import { JoinLinks, roomsOfLink } from './join-link-table';
@@ -67,6 +68,17 @@ function formatAddition(state: ChatState, added: Credential, source: Credential)
 export function sendMailNotice(application: Application, maker: Credential, how: 'set' | 'removed'): void {
   const text = `The e-mail address for your notifications was ${how} with your ${labelOf(application.state, maker)}. If that was not you, check Notifications and Devices in your settings (/mail, /devices).`;
   sendActionNotice(application, maker, 'mail', text);
+}
+
+/** Sends a security notice about a changed pager. Whoever has a pager can read and acknowledge pages. */
+export function sendPagerNotice(
+  application: Application,
+  maker: Credential,
+  service: PagerService,
+  how: 'set' | 'removed',
+): void {
+  const text = `Your pager (${PAGER_SERVICES[service].title}) was ${how} with your ${labelOf(application.state, maker)}. If that was not you, check Notifications and Devices in your settings (/pager, /devices).`;
+  sendActionNotice(application, maker, 'pager', text);
 }
 
 /**

@@ -17,7 +17,7 @@ import { HOUR_MS, TESTS_PER_HOUR } from '../../values/limits';
 import { Delivery, formatDelivery } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
-import { type ContactMethod, Contacts, contactMethodsOf, rulesOf } from '../outbox/contact-methods';
+import { type ContactMethod, Contacts, channelOf, rulesOf } from '../outbox/contact-methods';
 import {
   confirmationOf,
   isCurrent,
@@ -27,8 +27,9 @@ import {
   type TransactionalMail,
   TransactionalMails,
 } from '../outbox/mail-state';
-import { queuePage } from '../outbox/queue';
-import { contactMethodProblem, mailProblem, NO_MAILER, senderOf } from '../outbox/senders';
+import { confirmedMethodsOf, pagerOf, takeRing } from '../outbox/pager-state';
+import { queueAtOnce, queueTestPage } from '../outbox/queue';
+import { channelProblem, contactMethodProblem, noSenderFor, senderOf } from '../outbox/senders';
 import { coverageGaps, hasOpenClient } from './coverage';
 import { obstacleTo } from './unreachable';
 
@@ -47,7 +48,7 @@ function nameOf(state: ChatState, method: ContactMethod): string {
 const test = command('test-notifications', {}, ({ application, state, person: { key: person }, actor }): Result => {
   const tests = state.table(NotificationTests);
   const now = application.monotonicTime;
-  const methods = contactMethodsOf(state, person);
+  const methods = confirmedMethodsOf(state, person);
   const recent = tests.get(person)?.startedAt.filter((at) => at > now - HOUR_MS) ?? [];
   if (methods.length === 0) return refuse('no-channel');
   if (senderOf(state, 'web-push') === '') return refuse('no-push-sender');
@@ -59,11 +60,17 @@ const test = command('test-notifications', {}, ({ application, state, person: { 
     (one) => ({ subscription: one.number, to: nameOf(state, one), status: 'waiting', problem: '' }) as const,
   );
   tests.put({ person, position, startedAt: [...recent, now], results });
-  const untried = senderOf(state, 'mail') === '' ? mailMethodOf(state, person) : undefined;
-  queuePage(state, person, { room, index, position, time: application.time }, untried?.number);
-  if (untried) recordTest(application, person, untried.number, NO_MAILER);
+  const notice = { room, index, position, time: application.time };
+  for (const method of methods) {
+    const channel = channelOf(method);
+    const isPager = pagerOf(state, method) !== undefined;
+    if (senderOf(state, channel) === '') recordTest(application, person, method.number, noSenderFor(channel));
+    else if (!isPager) queueAtOnce(state, method, notice);
+    else if (takeRing(state, person, true)) queueTestPage(state, method, notice);
+    else recordTest(application, person, method.number, 'you have rung pagers too often today');
+  }
 }).publish(
-  'send a test to each device that gets your pushes, and to your e-mail address; notification-channels has the results',
+  'send a test to each device that gets your pushes, to your pagers, and to your e-mail address; notification-channels has the results',
 );
 
 const deliveryOf = ({ to, status, problem }: Delivery) => ({ to: to || '(erased address)', status, problem });
@@ -112,9 +119,9 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
   const contacts = state.table(Contacts).rows();
   const checkMail = 'check the mail server, and mail in cluster.json';
   const hasMailMethods = contacts.some(({ methods }) => methods.some(({ form }) => form === 'mail'));
-  const problem = isConfigured || hasMailMethods || senderOf(state, 'mail') ? mailProblem(state) : '';
-  const failing = contacts.flatMap(({ person, methods }) =>
-    methods.flatMap((one) => {
+  const problem = isConfigured || hasMailMethods || senderOf(state, 'mail') ? channelProblem(state, 'mail') : '';
+  const failing = contacts.flatMap(({ person }) =>
+    confirmedMethodsOf(state, person).flatMap((one) => {
       const why = hasAccess(state, person) && contactMethodProblem(state, person, one);
       if (!why || why === problem) return [];
       return found(`${nameOf(state, one)} of ${state.nickOf(person)}: ${why}`, 'ask them to send themselves a test');

@@ -27,8 +27,9 @@ import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MINUTE_MS } from '../../values/limits';
-import { type ContactMethod, contactMethodsOf } from '../outbox/contact-methods';
-import { contactMethodProblem, NO_MAILER, senderOf } from '../outbox/senders';
+import { type ContactMethod, channelOf } from '../outbox/contact-methods';
+import { confirmedMethodsOf } from '../outbox/pager-state';
+import { contactMethodProblem, noSenderFor, senderOf } from '../outbox/senders';
 
 /** The maximum number of gaps that are listed, and of people whom one gap names. */
 const MAX_GAPS = 32;
@@ -56,12 +57,13 @@ export const isPaged = ({ obstacle }: Recipient) => !obstacle || obstacle === 'd
 
 /** The contact methods through which a page would reach a person. */
 export function workingContactMethods(state: ChatState, { key }: Person): readonly ContactMethod[] {
-  // While the gateways restart or change over, no mail is sent to anybody. That is no reason to wake the fallback group.
-  const tolerated = senderOf(state, 'web-push') === '' ? ['', NO_MAILER] : [''];
-  const isConfirmed = ({ device }: ContactMethod) => !state.credentialWithKey(device)?.isUnconfirmed;
-  return contactMethodsOf(state, key).filter(
-    (one) => isConfirmed(one) && tolerated.includes(contactMethodProblem(state, key, one)),
-  );
+  // While all gateways restart, nothing is sent to anybody. That is no reason to wake the fallback group.
+  const isRestarting = senderOf(state, 'web-push') === '';
+  return confirmedMethodsOf(state, key).filter((method) => {
+    if (state.credentialWithKey(method.device)?.isUnconfirmed) return false;
+    const problem = contactMethodProblem(state, key, method);
+    return problem === '' || (isRestarting && problem === noSenderFor(channelOf(method)));
+  });
 }
 
 /**
@@ -157,7 +159,7 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
       .map(({ person, obstacle }) => `${person.nick} ${OBSTACLES[obstacle as PagingObstacle]}`);
     const whom = `nobody in @${level.group.name}${unreachable && level.group.fallback ? ' or its fallbacks' : ''}`;
     const text = `the pages of ${sender} reach ${whom}: ${reasons.join(', ') || 'the group is empty'}`;
-    return gap(text, 'put somebody on call who has push notifications or e-mail', unreachable !== undefined);
+    return gap(text, 'put somebody on call who has a pager, push notifications or e-mail', unreachable !== undefined);
   }
   const account = state.personNumbered(author);
   if (account && hasUnusedRenewal(state, account)) {

@@ -116,6 +116,37 @@ function audienceOf(state: ChatState, cards: readonly PagingCard[], elapsedMs: n
   return { people: inTurns(lists), levels, fallbacks, isTrusted, needsAdmins, leavesOutAdmins };
 }
 
+/** The capacity in which a person is paged. `stand-in` is an admin in place of a group, and `earlier` somebody who has since left it. */
+export interface PagedAs {
+  readonly role: 'named' | 'member' | 'fallback' | 'admin' | 'stand-in' | 'earlier';
+  readonly group?: string | undefined;
+  /** The time since the first page that nobody has answered. */
+  readonly unansweredMs: number;
+}
+
+/** Finds why an alert's card or an urgent message pages a person at a wall time; undefined if it pages nobody. */
+export function whyPaged(state: ChatState, { number }: Person, message: MessageId, time: number): PagedAs | undefined {
+  const [card] = state.table(PagingCards).ofMessage(message);
+  const cards = card ? state.table(PagingCards).find('unowned', escalationKey(card)) : [];
+  if (card && cards.length > 0) {
+    const now = toPagingTime(state, time);
+    const unansweredMs = now - escalationStart(cards, now);
+    const { levels, fallbacks, needsAdmins } = audienceOf(state, cards, unansweredMs);
+    const level = levels.find(({ recipients }) => recipients.some(({ person }) => person.number === number));
+    if (level)
+      return { role: fallbacks.includes(level) ? 'fallback' : 'member', group: level.group.name, unansweredMs };
+    if (card.mentioned?.people.includes(number)) return { role: 'named', unansweredMs };
+    return { role: isConversation(card.room) ? 'admin' : needsAdmins ? 'stand-in' : 'earlier', unansweredMs };
+  }
+  const [row] = state.table(UrgentMessages).ofMessage(message);
+  if (!row) return undefined;
+  const unansweredMs = time - row.postedAt;
+  if (row.people.includes(number)) return { role: 'named', unansweredMs };
+  const found = row.groups.find(({ group }) => groupNumbered(state, group)?.members.includes(number));
+  const role = !found ? 'earlier' : found.via === 'fallback' ? 'fallback' : 'member';
+  return { role, group: found && groupNumbered(state, found.group)?.name, unansweredMs };
+}
+
 /** Whether an admin's copy of one of Synod's own alerts need not page, because another copy pages the admins' chosen group. */
 function isDelegated(state: ChatState, { author, room, cardKey }: PagingCard): boolean {
   if (author !== 0 || !isConversation(room) || !trustedGroupOf(state, 0) || gapOf(state, 0)?.isProblem) return false;

@@ -27,8 +27,9 @@ import { isConversation } from '../../values/names';
 import { levelOf } from '../../values/notification-levels';
 import { nameIn } from '../../values/room-address';
 import { resolveMentions } from '../notifications/named-mentions';
-import { type ContactMethod, contactMethodsOf, rulesOf } from '../outbox/contact-methods';
+import { type ContactMethod, rulesOf } from '../outbox/contact-methods';
 import { MailSettings } from '../outbox/mail-state';
+import { confirmedMethodsOf } from '../outbox/pager-state';
 import { contactMethodProblem } from '../outbox/senders';
 import { fullNameOf } from '../profiles/profiles';
 import { isPaused } from '../settings/quiet-hours';
@@ -58,7 +59,9 @@ export function obstacleTo(state: ChatState, person: Person, isUrgent: boolean, 
     const { carries, sendsDigests } = rulesOf(one);
     return isUrgent || (carries.includes('message') && (!sendsDigests || state.table(MailSettings).of(key).unread));
   };
-  const works = contactMethodsOf(state, key).some((one) => isUsed(one) && contactMethodProblem(state, key, one) === '');
+  const works = confirmedMethodsOf(state, key).some(
+    (one) => isUsed(one) && contactMethodProblem(state, key, one) === '',
+  );
   return works ? undefined : 'no-device';
 }
 

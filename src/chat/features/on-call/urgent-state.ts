@@ -2,7 +2,7 @@
 
 import { count, listOf, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { budgetOwnerOf, isExempt, OwnBudgets } from '../../rules/budgets';
+import { budgetOwnerOf, isTrustedToPage } from '../../rules/budgets';
 import { type UrgentMessage, UrgentMessages } from '../../rules/escalations';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -30,10 +30,8 @@ export const UrgentAllowances = table('urgentAllowances', {
  */
 export function allowanceOf(state: ChatState, sender: PersonKey, now: number) {
   const budgetOwner = budgetOwnerOf(state, sender);
-  const isTrusted =
-    state.isAdmin(budgetOwner) || state.table(OwnBudgets).has(budgetOwner) || isExempt(state, budgetOwner);
   const { sentAt = [] } = state.table(UrgentAllowances).get(budgetOwner) ?? {};
-  const allowance = URGENT_PER_HOUR[isTrusted ? 'trusted' : 'member'];
+  const allowance = URGENT_PER_HOUR[isTrustedToPage(state, budgetOwner) ? 'trusted' : 'member'];
   return { budgetOwner, allowance, sentAt: sentAt.filter((at) => at > now - HOUR_MS) };
 }
 

@@ -275,7 +275,7 @@ function takeSteps(application: Application): void {
 
 // ---- Acknowledging ------------------------------------------------------------------------------------------------
 
-function recordAcknowledgement(application: Application, row: UrgentMessage, person: Person): void {
+export function recordAcknowledgement(application: Application, row: UrgentMessage, person: Person): void {
   const [card] = application.state.table(PagingCards).ofMessage(row);
   if (card) return void acknowledgeCard(application, person, card);
   saveUrgent(application, { ...row, state: 'acknowledged' });

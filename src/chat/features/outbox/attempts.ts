@@ -3,7 +3,7 @@
  * results of tests and the state of each contact method all follow from these reports.
  */
 
-import { count, listOf, type ValuesOf } from '../../../lib/schema';
+import { count, listOf, optional, record, type ValuesOf } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { feature, gatewayCommand, type Result } from '../../rules/feature';
 import { tell } from '../../rules/notices';
@@ -11,14 +11,25 @@ import { isTest, recordTest } from '../../rules/notification-tests';
 import { Credentials } from '../../state/credentials';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
+import { MINUTE_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
-import { AttemptResult, ChannelName } from '../../values/outbox';
+import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
 import { refuse } from '../../values/refusals';
-import { MAX_NOTIFICATIONS, methodNumbered, type QueuedNotification, updateContactMethod } from './contact-methods';
+import {
+  channelOf,
+  MAX_NOTIFICATIONS,
+  methodNumbered,
+  type QueuedNotification,
+  updateContactMethod,
+} from './contact-methods';
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
+import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
-import { recordOffer, senderOf } from './senders';
+import { ChannelOffers, recordOffer } from './senders';
+
+/** How long a service is asked whether a page was acknowledged in its app. It covers the longest wait for a repetition. */
+const RECEIPT_MS = 35 * MINUTE_MS;
 
 /**
  * `id` is the number of a contact method, or the ID of a transactional mail. `detail` is what the service has answered, or
@@ -35,12 +46,25 @@ const ATTEMPT = {
 };
 
 /** `problem` is why the attempt has failed; '' if it has not. */
-export type Attempt = ValuesOf<typeof ATTEMPT> & { readonly problem: string };
+export type Attempt = ValuesOf<typeof ATTEMPT> & {
+  readonly problem: string;
+  readonly receipt?: (PageReference & { readonly receipt: string }) | undefined;
+};
 
-const report = gatewayCommand('report-attempt', ATTEMPT, (application, attempt, session): Result => {
-  if (senderOf(application.state, attempt.channel) !== session) return refuse('not-push-sender');
-  recordAttempt(application, { ...attempt, problem: attempt.result === 'accepted' ? '' : attempt.detail });
-});
+/**
+ * The report is taken from any gateway. One that has lost the channel during an attempt has made that attempt all the same,
+ * and refusing its report would send the notification again. `receipt` is set for a page that can be acknowledged in the
+ * service's own app.
+ */
+const report = gatewayCommand(
+  'report-attempt',
+  { ...ATTEMPT, receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })) },
+  (application, attempt): Result => {
+    const { method } = methodNumbered(application.state, attempt.id) ?? {};
+    if (method && channelOf(method) !== attempt.channel) return refuse('not-push-sender');
+    recordAttempt(application, { ...attempt, problem: attempt.result === 'accepted' ? '' : attempt.detail });
+  },
+);
 
 export function recordAttempt(application: Application, attempt: Attempt): void {
   const { state } = application;
@@ -48,20 +72,50 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   const { person = '', method } = methodNumbered(state, id) ?? {};
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
-  const test = method.notifications.find((one) => isTest(state, person, one) && isListed([...sent, ...ended], one));
+  const pager = pagerOf(state, method);
+  const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
+  const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
   updateQueue(application, person, id, attempt);
+  if (pager) recordAtPager(application, pager, attempt, test !== undefined);
   if (test) endTest(application, person, test, attempt);
 }
 
 /** Records the result of a test. A test is not retried, because its person is waiting for the result. */
 function endTest(application: Application, person: PersonKey, test: QueuedNotification, attempt: Attempt): void {
   const { id, result, problem } = attempt;
-  recordTest(application, person, id, problem || (result === 'accepted' ? '' : 'its notice was deleted'));
+  if (isTest(application.state, person, test))
+    recordTest(application, person, id, problem || (result === 'accepted' ? '' : 'its notice was deleted'));
   if (result === 'accepted') return;
   updateContactMethod(application.state, id, (one) => ({
     ...one,
     notifications: one.notifications.filter(({ position }) => position !== test.position),
   }));
+}
+
+/** Records what a pager's service has answered, and which of the pager's pages can still be acknowledged in its app. */
+function recordAtPager(
+  { state, monotonicTime: now }: Application,
+  pager: Pager,
+  attempt: Attempt,
+  isOfTest: boolean,
+): void {
+  const { result, problem, sent, ended, receipt } = attempt;
+  const isAccepted = result === 'accepted';
+  // The receipt of an earlier repetition stays until a new one has replaced it, or the page is over.
+  const over = [...ended, ...(isAccepted ? sent : [])].map(({ position }) => position);
+  const kept = pager.receipts.filter(({ position, until }) => now < until && !over.includes(position));
+  const position = sent[0]?.position ?? 0;
+  const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RECEIPT_MS }] : [];
+  // A failure of the whole service says nothing about the address, but the person who waits for a test must learn of it.
+  const isAboutAddress = sent.length > 0 && (isOfTest || (result !== 'skipped' && result !== 'unavailable'));
+  state.table(Pagers).put({
+    ...pager,
+    test: isOfTest && pager.test ? { ...pager.test, isAccepted } : pager.test,
+    refusal: isAboutAddress ? problem : pager.refusal,
+    receipts: [...kept, ...added].slice(-MAX_RECEIPTS),
+  });
+  // Write the person's row, so that subscribed queries about the person are answered again at once.
+  if (isOfTest) state.editPerson(pager.person);
 }
 
 /** Records what the mail server has answered. `person` is '' for a transactional mail. */
@@ -96,7 +150,7 @@ const offer = gatewayCommand(
   'offer-channel',
   { channel: ChannelName, problem: Problem },
   (application, { channel, problem }, session): Result =>
-    channel === 'web-push' ? refuse('not-push-sender') : recordOffer(application, session, channel, problem),
+    channel === 'web-push' ? refuse('not-push-sender') : void recordOffer(application, session, channel, problem),
 );
 
 const SINCE = { since: VERSION_0_6 };
@@ -106,4 +160,5 @@ export const attempts = feature({
     { ...report, ...SINCE },
     { ...offer, ...SINCE },
   ],
+  tables: [ChannelOffers],
 });

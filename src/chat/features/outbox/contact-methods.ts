@@ -1,6 +1,6 @@
 /**
- * A contact method is an address at which a person is notified: a device's Web Push subscription (ADR 46) or an e-mail
- * address (ADR 82). Each has a queue of notifications (queue.ts). A queue holds no text, only references to messages, so
+ * A contact method is an address at which a person is notified: a device's Web Push subscription (ADR 46), an e-mail
+ * address (ADR 82) or a pager (ADR 102). Each has a queue of notifications (queue.ts). A queue holds no text, only references to messages, so
  * retention and erasure need no rule for any channel.
  */
 
@@ -8,16 +8,20 @@ import { count, flag, listOf, type Of, oneOf, record, textTo, type ValuesOf } fr
 import { UrgentMessages } from '../../rules/escalations';
 import { People } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { singleRow, table } from '../../state/table';
+import { singleRow, type Tables, table } from '../../state/table';
 import { NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE } from '../../values/limits';
 import { CHANNELS, type ChannelName, type ChannelRules } from '../../values/outbox';
+import { PAGER_SERVICE_NAMES } from '../../values/pager-services';
 import { Settings } from '../settings/settings';
 
 /** The maximum number of push subscriptions in the cluster. Admins may exceed it. */
 export const MAX_CONTACT_METHODS = 10_000;
 /** How many notifications one contact method keeps that are waiting to be sent, or to be withdrawn. */
 export const MAX_NOTIFICATIONS = 32;
+
+/** Besides their push subscriptions, a person has one e-mail address, and for each service a pager and its unconfirmed successor. */
+export const MAX_METHODS_OF_ONE = MAX_CONTACT_METHODS_OF_ONE + 1 + 2 * PAGER_SERVICE_NAMES.length;
 
 /** The longest address is the endpoint URL of a push subscription. */
 export const Address = textTo(1024);
@@ -47,7 +51,7 @@ const ContactMethod = record({
   address: Address,
   ...PUSH_KEYS,
   /** The payload format of a push subscription, or else the name of the channel. The keys are then empty. */
-  form: oneOf([...PUSH_FORMS, 'mail']),
+  form: oneOf([...PUSH_FORMS, 'mail', ...PAGER_SERVICE_NAMES]),
   /**
    * The position of the last message queued for this contact method. It prevents duplicates when a new gateway rereads
    * the log.
@@ -78,7 +82,7 @@ export const Contact = record({
   person: PersonKey,
   /** On which device the person was last active, and when by the log's clock. `on` becomes false when they stop using that device. */
   active: record({ session: textTo(16), device: textTo(43), at: count, on: flag }),
-  methods: listOf(ContactMethod, MAX_CONTACT_METHODS_OF_ONE + 1),
+  methods: listOf(ContactMethod, MAX_METHODS_OF_ONE),
 });
 export type Contact = Of<typeof Contact>;
 
@@ -103,7 +107,7 @@ export const PushSender = singleRow('pushSender', record({ session: textTo(16), 
   position: 0,
 });
 
-export function contactMethodsOf(state: ChatState, person: PersonKey): readonly ContactMethod[] {
+export function contactMethodsOf(state: Tables, person: PersonKey): readonly ContactMethod[] {
   return state.table(Contacts).get(person)?.methods ?? [];
 }
 
@@ -122,7 +126,7 @@ export function newContactMethod(state: ChatState) {
 
 const NEVER_ACTIVE: Contact['active'] = { session: '', device: '', at: 0, on: false };
 
-export function setContactMethods(state: ChatState, person: PersonKey, methods: readonly ContactMethod[]): undefined {
+export function setContactMethods(state: Tables, person: PersonKey, methods: readonly ContactMethod[]): undefined {
   const contacts = state.table(Contacts);
   const { active = NEVER_ACTIVE } = contacts.get(person) ?? {};
   return methods.length > 0 ? contacts.put({ person, active, methods }) : contacts.delete(person);
@@ -143,7 +147,7 @@ export function addContactMethod(
 /** Returns the updated contact method, or undefined to remove it. */
 type Update = (method: ContactMethod) => ContactMethod | undefined;
 
-export function updateContactMethods(state: ChatState, person: PersonKey, update: Update): undefined {
+export function updateContactMethods(state: Tables, person: PersonKey, update: Update): undefined {
   return setContactMethods(
     state,
     person,

@@ -10,7 +10,7 @@ import { PagingCards } from '../../state/paging';
 import type { ChatState } from '../../state/state';
 import type { MessageId } from '../../state/table';
 import { VERSION_0_5 } from '../../values/cluster';
-import type { PersonKey } from '../../values/ids';
+import { NOTICE_SENDER, type PersonKey } from '../../values/ids';
 import { type AttemptResult, CHANNELS, type ChannelName } from '../../values/outbox';
 import {
   type ContactMethod,
@@ -23,6 +23,7 @@ import {
   updateContactMethod,
   updateContactMethods,
 } from './contact-methods';
+import { confirmedMethodsOf, Pagers, pagerOf, takeRing } from './pager-state';
 
 /** The maximum number of contact methods that one command may add a notification to. This bounds the command's work. */
 export const MAX_NOTIFIED = 256;
@@ -84,14 +85,31 @@ export function queueReminder(state: ChatState, person: PersonKey, message: Noti
 }
 
 /**
- * Queues a page or a test for each of a person's contact methods, and clears their backoff so that it is sent at once.
- * @param message its `time` is that of the escalation's step, or of the test
- * @param except the number of a contact method to leave out
+ * Queues a page for each of a person's confirmed contact methods.
+ * @param message its `time` is that of the escalation's step
+ * @returns the pagers that were left out, because the page's sender has reached the daily limit of rings
  */
-export function queuePage(state: ChatState, person: PersonKey, message: NotifiedMessage, except = 0): void {
-  updateContactMethods(state, person, (one) =>
-    one.number === except ? one : { ...enqueued(state, one, message, false), retryAt: 0 },
-  );
+export function queuePage(state: ChatState, person: PersonKey, message: NotifiedMessage): readonly ContactMethod[] {
+  const { payer = NOTICE_SENDER } = escalationOf(state, person, message) ?? {};
+  const leftOut: ContactMethod[] = [];
+  for (const method of confirmedMethodsOf(state, person)) {
+    const isRepetition = method.notifications.some(({ position }) => position === message.position);
+    if (pagerOf(state, method) && !takeRing(state, payer, isRepetition)) leftOut.push(method);
+    else queueAtOnce(state, method, message);
+  }
+  return leftOut;
+}
+
+/** Queues a page or a test for one contact method, and clears its backoff. */
+export function queueAtOnce(state: ChatState, { number }: ContactMethod, message: NotifiedMessage): void {
+  updateContactMethod(state, number, (one) => ({ ...enqueued(state, one, message, false), retryAt: 0 }));
+}
+
+/** Queues a test page for a pager. It replaces the pager's earlier test, which is then withdrawn. */
+export function queueTestPage(state: ChatState, method: ContactMethod, notice: NotifiedMessage): void {
+  const { index, position } = notice;
+  state.table(Pagers).merge({ method: method.number, test: { index, position, isAccepted: false } });
+  queueAtOnce(state, method, notice);
 }
 
 /** Queues a person's unsent pages for a deleted card again, for the card that replaces it. */
@@ -157,7 +175,7 @@ export function updateQueue({ state, time }: Application, person: PersonKey, num
   const hasWorked = (result === 'accepted' && !isDismissal) || !state.isEnabled(VERSION_0_5);
   updateContactMethod(state, number, (method) => {
     const { failures, notifications } = method;
-    if (result === 'ended') return undefined;
+    if (result === 'ended' && CHANNELS[update.channel].isOfDevice) return undefined;
     if (result !== 'retry' && result !== 'unavailable')
       return { ...method, failures: hasWorked ? 0 : failures, retryAt: 0, notifications: remaining(method, update) };
     if (failures >= MAX_FAILURES) return { ...method, failures: 0, retryAt: 0, notifications: [] };

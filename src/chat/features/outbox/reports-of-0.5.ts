@@ -12,8 +12,8 @@ import type { SessionId } from '../../values/ids';
 import { Problem } from '../../values/mail';
 import { refuse } from '../../values/refusals';
 import { recordAttempt } from './attempts';
-import { MAX_NOTIFICATIONS, methodNumbered } from './contact-methods';
-import { recordOffer, senderOf } from './senders';
+import { MAX_NOTIFICATIONS, methodNumbered, PushSender } from './contact-methods';
+import { presentOffer, recordMailServer, senderOf } from './senders';
 
 const Positions = listOf(count, MAX_NOTIFICATIONS);
 
@@ -89,8 +89,20 @@ export const mailed = gatewayCommand(
   },
 );
 
+/**
+ * A gateway reports that it has a mail server, and whether that works. It takes over the pushes and the mail if their
+ * present sender has no mail server, or if that sender's fails while its own works.
+ */
 export const sendMail = gatewayCommand(
   'send-mail',
   { problem: Problem },
-  (application, { problem }, session): Result => recordOffer(application, session, 'mail', problem),
+  (application, { problem }, session): Result => {
+    const { state } = application;
+    const present = presentOffer(state, 'mail');
+    const mayTakeOver = !present || (problem === '' && present.problem !== '');
+    if (senderOf(state, 'web-push') === '' || (present?.session !== session && !mayTakeOver))
+      return refuse('not-push-sender');
+    state.table(PushSender).merge({ session });
+    recordMailServer(application, { session, problem });
+  },
 );

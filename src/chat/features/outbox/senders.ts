@@ -1,66 +1,106 @@
 /**
  * Which gateway sends each channel's notifications, and whether that works. One gateway at a time sends a channel, so that
- * a notification goes out once. Another takes over when it goes offline, or cannot use the channel's service.
+ * a notification goes out once. Every gateway offers the channels that it is configured for, so the next one takes over in
+ * the very round in which the sender goes offline, or reports that it cannot use the service.
  */
 
+import { count, record, textTo } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { isGatewaySession, type Result } from '../../rules/feature';
+import { isGatewaySession } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey, SessionId } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
-import type { ChannelName } from '../../values/outbox';
-import { refuse } from '../../values/refusals';
+import { Problem } from '../../values/mail';
+import { CHANNEL_NAMES, ChannelName } from '../../values/outbox';
 import { type ContactMethod, channelOf, PushSender } from './contact-methods';
 import { MailService, MailSettings } from './mail-state';
+import { pagerOf } from './pager-state';
 
 /** The admins are told of a failing mail server at most once in this time. */
 const TELL_AGAIN_MS = 12 * HOUR_MS;
 /** A push subscription counts as broken after this many failures in a row. */
 const BROKEN_AFTER_FAILURES = 3;
+/** How many gateways' offers are kept for one channel. */
+const MAX_OFFERS = 32;
 
-export const NO_MAILER = 'no running gateway has a mail server';
+/** The gateways that can send each channel other than Web Push. `problem` is why one cannot use the service now; '' if it can. */
+export const ChannelOffers = table('channelOffers', {
+  row: record({ channel: ChannelName, session: textTo(16), problem: Problem, number: count }),
+  key: ({ channel, session }) => `${channel} ${session}`,
+  indexes: { channel: ({ channel }) => channel },
+  bounds: () => ({ rows: MAX_OFFERS * CHANNEL_NAMES.length }),
+  since: VERSION_0_6,
+});
 
-/** The gateway that has last offered to send a channel, and why it cannot use the channel's service ('' if it can). */
-export function offerOf(state: ChatState, channel: ChannelName): { session: string; problem: string } {
-  return channel === 'mail' ? state.table(MailService).of() : { ...state.table(PushSender).of(), problem: '' };
+function isRunning(state: ChatState, session: string): boolean {
+  return state.sessions.get(session)?.online === true && isGatewaySession(state, session);
 }
 
-/** The session of the gateway that sends a channel's notifications; '' if there is none, or if it is offline. */
+/** A channel's offers in the order of preference: those of running gateways that can use the service first, and then by age. */
+function offersOf(state: ChatState, channel: ChannelName) {
+  const rank = ({ session, problem }: Offer) => (isRunning(state, session) ? Number(problem !== '') : 2);
+  return state
+    .table(ChannelOffers)
+    .find('channel', channel)
+    .sort((a, b) => rank(a) - rank(b) || a.number - b.number);
+}
+
+interface Offer {
+  readonly session: string;
+  readonly problem: string;
+}
+
+/** The offer of the gateway that sends a channel's notifications; undefined if no running gateway does. */
+export function presentOffer(state: ChatState, channel: ChannelName): Offer | undefined {
+  const pushes = { ...state.table(PushSender).of(), problem: '' };
+  const mail = state.table(MailService).of();
+  // A gateway of 0.5.0 makes no offers, and sends mail only while it also sends the pushes.
+  const withPushes =
+    channel === 'web-push' ? pushes : channel === 'mail' && mail.session === pushes.session ? mail : [];
+  return [...offersOf(state, channel), withPushes].flat().find(({ session }) => isRunning(state, session));
+}
+
+/** The session of the gateway that sends a channel's notifications; '' if there is none. */
 export function senderOf(state: ChatState, channel: ChannelName): SessionId {
-  const { session } = offerOf(state, channel);
-  // A gateway of 0.5.0 sends mail only while it also sends the pushes.
-  if (channel === 'mail' && session !== state.table(PushSender).of().session) return '';
-  return state.sessions.get(session)?.online && isGatewaySession(state, session) ? session : '';
+  return presentOffer(state, channel)?.session ?? '';
 }
 
-/** Why no mail can be sent now; '' if it can. */
-export function mailProblem(state: ChatState): string {
-  return senderOf(state, 'mail') === '' ? NO_MAILER : offerOf(state, 'mail').problem;
+export function noSenderFor(channel: ChannelName): string {
+  return `no running gateway ${channel === 'mail' ? 'has a mail server' : `is configured for ${channel}`}`;
+}
+
+/** Why a channel can send nothing now; '' if it can. */
+export function channelProblem(state: ChatState, channel: ChannelName): string {
+  return presentOffer(state, channel)?.problem ?? noSenderFor(channel);
 }
 
 /** Why a contact method counts as broken; '' if it works. */
 export function contactMethodProblem(state: ChatState, person: PersonKey, method: ContactMethod): string {
-  if (channelOf(method) === 'mail') return mailProblem(state) || state.table(MailSettings).of(person).refusal;
-  return method.failures < BROKEN_AFTER_FAILURES ? '' : 'its push service cannot be reached, or fails';
+  const channel = channelOf(method);
+  const keepsFailing = method.failures >= BROKEN_AFTER_FAILURES;
+  if (channel === 'web-push') return keepsFailing ? 'its push service cannot be reached, or fails' : '';
+  const { refusal } = pagerOf(state, method) ?? state.table(MailSettings).of(person);
+  return channelProblem(state, channel) || refusal;
 }
 
-/**
- * Records that a gateway can send a channel, or why that fails. The gateway takes over if the channel has no sender, or if
- * the present sender cannot use the service while this gateway can.
- */
-export function recordOffer(
-  application: Application,
-  session: SessionId,
-  channel: ChannelName,
-  problem: string,
-): Result {
+/** Records that a gateway can send a channel, or why it cannot. A changed offer goes to the end of the line. */
+export function recordOffer(application: Application, session: SessionId, channel: ChannelName, problem: string): void {
+  const { state } = application;
+  const offers = state.table(ChannelOffers);
+  const before = offersOf(state, channel);
+  offers.deleteAll(before.filter((one, at) => at >= MAX_OFFERS - 1 || !state.sessions.has(one.session)));
+  if (offers.get(`${channel} ${session}`)?.problem !== problem)
+    offers.put({ channel, session, problem, number: Math.max(0, ...before.map(({ number }) => number)) + 1 });
+  if (channel === 'mail') recordMailServer(application, presentOffer(state, channel) ?? { session, problem });
+}
+
+/** Records that the chat has a mail server, and tells the admins if that fails. */
+export function recordMailServer(application: Application, { session, problem }: Offer): void {
   const { state, monotonicTime: now } = application;
   const service = state.table(MailService);
-  const sender = senderOf(state, channel);
-  const mayTakeOver = sender === '' || (problem === '' && offerOf(state, channel).problem !== '');
-  if (senderOf(state, 'web-push') === '' || (sender !== session && !mayTakeOver)) return refuse('not-push-sender');
-  state.table(PushSender).merge({ session });
   service.merge({ session, problem });
   if (problem === '' || now < service.of().tellAgainAt) return;
   service.merge({ tellAgainAt: now + TELL_AGAIN_MS });

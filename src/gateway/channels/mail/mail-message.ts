@@ -4,9 +4,9 @@ import { eventsOf } from '../../../chat/values/events';
 import { clipped } from '../../../chat/values/text';
 import { linkOf } from '../../../client/session/invitations';
 import { eventOf } from '../../../client/session/log-events';
-import { noteOf } from '../../../client/text/notifications';
+import { type Note, noteOf } from '../../../client/text/notifications';
 import { baseUrlOf, counted } from '../../../lib/format';
-import type { Notification } from '../channel';
+import type { Notification, PageContent } from '../channel';
 
 const SUBJECT_UNITS = 120;
 
@@ -25,7 +25,7 @@ export interface MailMessage {
  * @returns undefined if nothing is left to send
  */
 export function mailMessage(mail: Notification, baseLink: string): MailMessage | undefined {
-  const { id, kind, address: to, nick, code = '', invitation } = mail;
+  const { id, kind, address: to, nick, code = '', invitation, page } = mail;
   const url = baseUrlOf(baseLink);
   const { host } = new URL(url);
   const written = (name: string, subject: string, ...paragraphs: readonly string[]) => ({
@@ -61,8 +61,26 @@ export function mailMessage(mail: Notification, baseLink: string): MailMessage |
     const subject = `${counted(notes.length, 'unread message')} in the chat at ${host}`;
     return written(`${first.tag}.${notes.at(-1)?.tag}`, subject, ...entries, footer);
   }
-  const subject = ['Urgent', first.title, first.body].filter(Boolean).join(': ');
-  const advice = 'Open the link, and acknowledge the message. Until somebody does, it is repeated.';
   const { position, time } = mail.sent[0] ?? {};
-  return { ...written(`${position}.${time}`, subject, ...entries, advice, footer), thread: `${id}.${position}` };
+  const [subject, ...paragraphs] = page ? pageParts(page) : plainPageParts(first, entries);
+  return {
+    ...written(`${position}.${time}`, `Urgent: ${subject}`, ...paragraphs, footer),
+    thread: `${id}.${position}`,
+  };
+}
+
+/** The subject and the paragraphs of a page. Each link has a line of its own, so that no mail program breaks it. */
+function pageParts({ title, text, links, url, acknowledgeUrl }: PageContent): readonly string[] {
+  return [
+    title,
+    text,
+    `Acknowledge, without signing in. Until somebody does, this page is repeated:\n${acknowledgeUrl}`,
+    ...[...links, { title: 'Open in the chat', url }].map((link) => `${link.title}:\n${link.url}`),
+  ];
+}
+
+/** The same while a server of 0.5.0 is in the cluster, which cannot take an acknowledgement from a link. */
+function plainPageParts({ title, body }: Note, entries: readonly string[]): readonly string[] {
+  const advice = 'Open the link, and acknowledge the message. Until somebody does, it is repeated.';
+  return [[title, body].filter(Boolean).join(': '), ...entries, advice];
 }

@@ -14,7 +14,7 @@ export interface SendOutcome extends Outcome {
 export interface MailServer {
   /** Connects and logs in. @returns why that fails, or '' */
   check(): Promise<string>;
-  send(message: MailMessage): Promise<SendOutcome>;
+  send(message: MailMessage, signal?: AbortSignal): Promise<SendOutcome>;
 }
 
 /**
@@ -28,10 +28,10 @@ const REFUSED_MS = 2 * MINUTE_MS;
 export function mailChannel(server: MailServer, baseLink: () => string, clock: Machine['clock']): Channel {
   let refusal = { detail: '', untilMs: 0 };
   return {
-    async send(notification) {
+    async send(notification, signal) {
       const message = mailMessage(notification, baseLink());
       if (!message) return SKIPPED;
-      const { isGatewayRefused, ...outcome } = await server.send(message);
+      const { isGatewayRefused, ...outcome } = await server.send(message, signal);
       refusal = { detail: isGatewayRefused ? outcome.detail : '', untilMs: clock.monotonicMs() + REFUSED_MS };
       return outcome;
     },

@@ -50,7 +50,7 @@ export class Smtp implements MailServer {
     }
   }
 
-  async send({ to, subject, text, id, thread }: MailMessage): Promise<SendOutcome> {
+  async send({ to, subject, text, id, thread }: MailMessage, signal?: AbortSignal): Promise<SendOutcome> {
     const { from } = this.options;
     const idOf = (name: string) => `<${name}@${from.replace(/.*@|>/g, '')}>`;
     try {
@@ -59,7 +59,7 @@ export class Smtp implements MailServer {
         ...(thread && { inReplyTo: idOf(thread), references: idOf(thread), priority: 'high' }),
         // These headers suppress automatic replies, such as out-of-office messages (RFC 3834, and Exchange).
         headers: { 'Auto-Submitted': 'auto-generated', 'X-Auto-Response-Suppress': 'All' },
-        signal: AbortSignal.timeout(DEADLINE_MS),
+        signal: AbortSignal.any([AbortSignal.timeout(DEADLINE_MS), ...(signal ? [signal] : [])]),
       });
       return { result: 'accepted', detail: '' };
     } catch (error) {

@@ -3,8 +3,7 @@
 import { createHmac } from 'node:crypto';
 import { setBounded } from '../../../lib/bounded-map';
 import { systemClock } from '../../../lib/machine';
-import type { DueNotification } from '../../../protocol/wire/outbox';
-import type { Outcome } from '../channel';
+import type { Notification, Outcome } from '../channel';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 
 /** The body size that every push service must accept. */
@@ -29,7 +28,7 @@ export interface Vapid {
 
 export async function deliver(
   { publicKey, privateKey, origin }: Vapid,
-  { address, keys, messages }: DueNotification,
+  { address, keys, messages }: Notification,
   payload: string,
   topic: number,
   network: Network = INTERNET,

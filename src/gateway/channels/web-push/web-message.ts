@@ -4,7 +4,8 @@ import { eventsOf } from '../../../chat/values/events';
 import type { MessageEvent } from '../../../client/session/events';
 import { eventOf } from '../../../client/session/log-events';
 import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../../client/text/notifications';
-import type { DueNotification, EndedNotification } from '../../../protocol/wire/outbox';
+import type { EndedNotification } from '../../../protocol/wire/outbox';
+import type { Notification } from '../channel';
 
 /** The content of one push to a device. */
 export interface PushMessage {
@@ -15,12 +16,12 @@ export interface PushMessage {
 }
 
 /** The message that a push announces; undefined if the push only dismisses earlier notifications. */
-export function messageOf({ messages }: DueNotification): MessageEvent | undefined {
+export function messageOf({ messages }: Notification): MessageEvent | undefined {
   const [event] = eventsOf(messages).map(eventOf);
   return event?.type === 'message' ? event : undefined;
 }
 
-export function webMessage(push: DueNotification): PushMessage {
+export function webMessage(push: Notification): PushMessage {
   const message = messageOf(push);
   const needsDismissal = ({ why }: EndedNotification) =>
     isSafariEndpoint(push.address) ? why === 'deleted' : why !== 'quietly';

@@ -251,7 +251,8 @@ test('after all servers are restored from an older copy, every client sees the m
           cluster.events.some((one) => one.position === position && one.room === room && one.nick === client.nick);
         const own = client.eventsOf<RoomEvent>('room-event').filter((one) => one.nick === client.nick && isInLog(one));
         const isForIt = ({ room, position }: (typeof since)[number]) =>
-          (client.enteredBefore.has(room) && !isReported(room)) || own.some((join) => join.room === room && join.position < position);
+          (client.enteredBefore.has(room) && !isReported(room)) ||
+          own.some((join) => join.room === room && join.position < position);
         expect(since.filter((message) => isForIt(message) && !seen.has(placeOf(message)))).toEqual([]);
         const settled = [...client.eventsOf<AckEvent>('ack'), ...client.eventsOf<ErrorEvent>('error')];
         expect(new Set(settled.flatMap(({ id = '' }) => id || []))).toEqual(new Set(client.posted));

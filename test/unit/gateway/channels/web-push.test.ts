@@ -1,13 +1,15 @@
 /** Tests how a push notification is signed and encrypted, and to which addresses it may be sent. The tests use only loopback. */
+
 import { createPublicKey, verify } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { runOf } from '../../../../src/chat/values/events';
 import { vapidKeysOf } from '../../../../src/config/keys/gateway-secret';
+import type { Notification } from '../../../../src/gateway/channels/channel';
 import { INTERNET, type Network } from '../../../../src/gateway/channels/web-push/public-https';
 import { deliver } from '../../../../src/gateway/channels/web-push/push-service';
 import { webMessage } from '../../../../src/gateway/channels/web-push/web-message';
 import { ircMessage } from '../../../../src/gateway/irc/push-message';
-import type { DueNotification, EndedNotification } from '../../../../src/protocol/wire/outbox';
+import type { EndedNotification } from '../../../../src/protocol/wire/outbox';
 import { until } from '../../../support/harness/until';
 import { ALICE } from '../../chat/world';
 import { certificate, HOST, Phone, type Posted, pushService } from './push-service';
@@ -23,7 +25,7 @@ jest.mock('web-push', () => {
 
 const VAPID = { ...vapidKeysOf(Buffer.alloc(32, 1)), origin: 'https://chat.example.org' };
 const phone = new Phone();
-const PUSH: DueNotification = {
+const PUSH: Notification = {
   channel: 'web-push',
   id: 1,
   kind: 'message',
@@ -33,6 +35,8 @@ const PUSH: DueNotification = {
   nick: 'bob',
   messages: [],
   sent: [],
+  pageId: '',
+  stepId: '',
   ended: [],
 };
 
@@ -180,7 +184,7 @@ describe('the push payload', () => {
   });
 
   test('for the web app contains either the message and its link, or the tags of the notifications to close', () => {
-    const said = (push: DueNotification) => JSON.parse(webMessage(push).payload);
+    const said = (push: Notification) => JSON.parse(webMessage(push).payload);
     expect(said(messageIn('@ann', '**a**\nb'))).toMatchObject({
       title: 'ann',
       body: 'a b',

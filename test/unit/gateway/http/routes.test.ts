@@ -38,6 +38,7 @@ beforeAll(async () => {
     connection,
     {
       view,
+      openPageLink: () => undefined,
       sealingKey: Buffer.alloc(32),
       url: '',
       sessionOf: unexpected,

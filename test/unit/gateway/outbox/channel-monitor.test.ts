@@ -1,4 +1,5 @@
 /** Tests what a gateway reports after the mail server has rejected the gateway itself, and when it offers to send mail again. */
+
 import { MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { Notification } from '../../../../src/gateway/channels/channel';
 import { type MailServer, mailChannel } from '../../../../src/gateway/channels/mail/mail';
@@ -6,6 +7,7 @@ import { ChannelMonitor } from '../../../../src/gateway/outbox/channel-monitor';
 import { createLogger } from '../../../../src/lib/log';
 import { systemClock, systemTimers } from '../../../../src/lib/machine';
 import type { ChannelStatus } from '../../../../src/protocol/wire/outbox';
+import { shouldSendMail } from '../../../../src/protocol/wire/outbox-of-0.5';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
@@ -13,7 +15,7 @@ afterEach(() => jest.useRealTimers());
 const REFUSAL = 'answers 554 Client host rejected';
 const CODE: Notification = {
   ...{ channel: 'mail', id: 1, kind: 'code', address: 'bob@example.org', person: 2, nick: 'bob' },
-  ...{ messages: [], sent: [], ended: [] },
+  ...{ messages: [], sent: [], ended: [], pageId: '', stepId: '' },
 };
 
 /** Creates a gateway whose connection checks pass, but whose first mail is rejected by the mail server. */
@@ -25,11 +27,11 @@ function gateway() {
   const channel = mailChannel({ check: async () => '', send }, () => 'https://chat.example.org/#', machine.clock);
   const monitor = new ChannelMonitor('mail', channel, { machine, log: createLogger('', 'error', () => {}) }, () => {});
   return {
-    mail: async () => monitor.onOutcome(await channel.send(CODE)),
+    mail: async () => monitor.onOutcome(await channel.send(CODE, new AbortController().signal)),
     /** Advances the clock by `minutes`. @returns the problem with which the gateway then offers to send mail, if it does */
     async offerAfter(minutes: number, sender: ChannelStatus['sender'], problem: string) {
       await jest.advanceTimersByTimeAsync(minutes * MINUTE_MS);
-      return monitor.shouldOffer({ channel: 'mail', sender, problem }) ? monitor.problem : undefined;
+      return shouldSendMail({ channel: 'mail', sender, problem }, monitor.problem) ? monitor.problem : undefined;
     },
   };
 }

@@ -30,6 +30,8 @@ test('a notification that was not committed is proposed again, before the sender
         through: 7,
         saved: 0,
         due: [],
+        obsolete: [],
+        receipts: [],
       });
     },
     // The second notification is refused once, as when another gateway has briefly taken over.
@@ -49,6 +51,8 @@ test('a notification that was not committed is proposed again, before the sender
     vapid: '',
     channels: { 'web-push': { send: async () => ({ result: 'accepted', detail: '' }) } },
     derive: () => new Uint8Array(32),
+    chatUrl: () => 'https://chat.example/',
+    pageLinkOf: () => 'ack',
     machine: { clock: { ...systemClock, monotonicMs: () => jest.now() }, timers: systemTimers },
     log: createLogger('gateway', 'error', () => {}),
   });

@@ -1,0 +1,204 @@
+/**
+ * Setting up a pager, and acknowledging a page from outside the chat (ADR 102).
+ *
+ *   set-pager ──▶ unconfirmed: it gets one test page ──▶ acknowledge-page ──▶ confirmed: it gets pages
+ *                      └──▶ removed after an hour
+ */
+
+import { sha256 } from '#crypto';
+import { flag, oneOf, optional, text, textTo } from '../../../lib/schema';
+import type { Application, Request } from '../../rules/application';
+import { UrgentMessages } from '../../rules/escalations';
+import { command, feature, gatewayCommand, listed, query, type Result } from '../../rules/feature';
+import { tell } from '../../rules/notices';
+import { isLockedOut, isReachable } from '../../rules/visibility';
+import { Credentials } from '../../state/credentials';
+import { PagingCards } from '../../state/paging';
+import { isBot } from '../../state/people';
+import { conversationKey } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { VERSION_0_6 } from '../../values/cluster';
+import type { EventRun } from '../../values/events';
+import type { PersonKey } from '../../values/ids';
+import { DAY_MS, PAGER_SETUPS } from '../../values/limits';
+import { NOTICE_SENDER_NICK } from '../../values/names';
+import { PAGE_REFERENCE } from '../../values/outbox';
+import { PAGER_SERVICE_NAMES, PAGER_SERVICES, PagerService } from '../../values/pager-services';
+import { refuse } from '../../values/refusals';
+import { sendPagerNotice } from '../credentials/sign-in';
+import { addContactMethod, type ContactMethod, methodNumbered } from '../outbox/contact-methods';
+import { CONFIRM_MS, type Pager, PagerRings, PagerSetups, Pagers, pagerOf, pagersOf } from '../outbox/pager-state';
+import { queueTestPage } from '../outbox/queue';
+import { contactMethodProblem, senderOf } from '../outbox/senders';
+import { acknowledgeCard } from './responses';
+import { recordAcknowledgement } from './urgent';
+
+const SINCE = { since: VERSION_0_6 };
+
+// ---- Setting up ---------------------------------------------------------------------------------------------------
+
+function hashOfAddress(service: PagerService, address: string): string {
+  // A phone number can be written in many ways, which must all count against one limit.
+  const plain = address.toLowerCase().replace(/^(\+|00)|[^a-z\d]/g, '');
+  return sha256(new TextEncoder().encode(`${service} ${plain}`)).slice(0, 32);
+}
+
+/** Refuses a test page beyond the limits that keep the chat from being used to ring a stranger. */
+function refuseSetup({ state, application, person, actor }: Request, addressHash: string): Result {
+  const setups = state.table(PagerSetups);
+  const { ofOnePerDay, unanswered, ofAllPerWeek } = PAGER_SETUPS;
+  const recent = setups.find('by', person.key).filter(({ at }) => at > application.monotonicTime - DAY_MS);
+  if (recent.length >= ofOnePerDay) return refuse('too-many-pager-setups', ofOnePerDay);
+  if (setups.count('addressHash', addressHash) >= unanswered) return refuse('pager-never-answers', unanswered);
+  return setups.size < ofAllPerWeek / (state.actsAsAdmin(actor) ? 1 : 2)
+    ? undefined
+    : refuse('too-many-pager-setups-in-all');
+}
+
+const setPager = command(
+  'set-pager',
+  { service: PagerService, address: textTo(64) },
+  (request, { service, address }): Result => {
+    const { application, state, person, actor, credential } = request;
+    const { time, monotonicTime: now } = application;
+    const { title, addressName, addressPattern } = PAGER_SERVICES[service];
+    if (person.role === 'anonymous' || isBot(person)) return refuse('only-people-have-pagers');
+    if (senderOf(state, service) === '') return refuse('no-pager-service', service);
+    if (!addressPattern.test(address)) return refuse('bad-pager-address', addressName, title);
+    const addressHash = hashOfAddress(service, address);
+    const refusal = refuseSetup(request, addressHash);
+    if (refusal) return refusal;
+
+    // A confirmed pager goes on ringing until its successor is confirmed.
+    const pagers = state.table(Pagers);
+    pagers.deleteAll(
+      pagersOf(state, person.key).filter((one) => one.service === service && one.unconfirmedUntil !== undefined),
+    );
+    const method = addContactMethod(state, person.key, service, address);
+    const origin = { method: method.number, person: person.key, service, setBy: credential.id, setAt: time };
+    pagers.put({ ...origin, unconfirmedUntil: now + CONFIRM_MS, refusal: '', receipts: [] });
+    state.table(PagerSetups).put({ method: method.number, by: person.key, at: now, addressHash });
+    // Setting `knownTo` prevents an ordinary notification for this notice.
+    const notice = `A test page is on its way to your new pager (${title}). Acknowledge it there within an hour.`;
+    tell(application, person.key, notice, NOTICE_SENDER_NICK, { knownTo: [actor.device] });
+    const { room, index, position } = application.runs.at(-1) as EventRun;
+    queueTestPage(state, method, { room, index, position, time });
+  },
+).publish(
+  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent',
+);
+
+const removePager = command('remove-pager', { service: PagerService }, (request, { service }): Result => {
+  const { application, state, person, credential } = request;
+  const removed = pagersOf(state, person.key).filter((one) => one.service === service);
+  state.table(Pagers).deleteAll(removed);
+  if (removed.every((one) => one.unconfirmedUntil !== undefined)) return;
+  sendPagerNotice(application, credential, service, 'removed');
+}).publish('remove your pager of this service');
+
+/** Handles the acknowledgement of a test page, which proves that the pager works and that its holder wants its pages. */
+function acknowledgeTest(application: Application, pager: Pager, { address }: ContactMethod): void {
+  const { state } = application;
+  const { method, person, service, unconfirmedUntil } = pager;
+  state.table(Pagers).merge({ method, test: undefined, unconfirmedUntil: undefined, refusal: '' });
+  const text = `Your pager (${PAGER_SERVICES[service].title}) works: its test page was acknowledged.`;
+  tell(application, person, text, NOTICE_SENDER_NICK, { knownTo: [] });
+  state.editPerson(person);
+  if (unconfirmedUntil === undefined) return;
+  state
+    .table(Pagers)
+    .deleteAll(pagersOf(state, person).filter((one) => one.service === service && one.method !== method));
+  const setups = state.table(PagerSetups);
+  for (const one of setups.find('addressHash', hashOfAddress(service, address)))
+    setups.put({ ...one, addressHash: '' });
+  const maker = state.table(Credentials).get(String(pager.setBy));
+  if (maker) sendPagerNotice(application, maker, service, 'set');
+}
+
+// ---- Acknowledging from outside -----------------------------------------------------------------------------------
+
+/**
+ * A gateway vouches that a page was acknowledged where it was sent: with its link, or in the service's own app. That acts as
+ * the page's recipient, so it ends with their contact method and with their access to the room.
+ */
+const acknowledgePage = gatewayCommand('acknowledge-page', PAGE_REFERENCE, (application, reference): Result => {
+  const { state } = application;
+  const { index, revision } = reference;
+  const { person: key = '', method } = methodNumbered(state, reference.method) ?? {};
+  const person = state.people.get(key);
+  const room = state.resolveRoom(key, reference.room) ?? '';
+  if (!method || !isReachable(state, person, room) || isLockedOut(state, person.number))
+    return refuse('page-link-ended');
+  const pager = pagerOf(state, method);
+  if (room === conversationKey(key, key) && pager?.test?.index === index)
+    return void acknowledgeTest(application, pager, method);
+  const [card] = state.table(PagingCards).ofMessage({ room, index });
+  if (card) return acknowledgeCard(application, person, card, revision);
+  const [row] = state.table(UrgentMessages).ofMessage({ room, index });
+  if (row && row.state !== 'acknowledged') return void recordAcknowledgement(application, row, person);
+  // The page is over. But if its card was deleted or has expired, a placeholder may be paging instead.
+  const isPaged = state
+    .table(UrgentMessages)
+    .find('asked', person.number)
+    .some((one) => one.room === room);
+  return isPaged && !row ? refuse('page-link-ended') : undefined;
+});
+
+// ---- Queries ------------------------------------------------------------------------------------------------------
+
+/** `testing`: the test page waits to be sent. `unconfirmed`: the service has accepted it, and nobody has acknowledged it yet. */
+const PagerStatus = oneOf(['none', 'testing', 'unconfirmed', 'ready', 'failing']);
+
+function rowOf(state: ChatState, person: PersonKey, pager: Pager, mayShowAddress: boolean) {
+  const { method } = methodNumbered(state, pager.method) as { method: ContactMethod };
+  const isConfirmed = pager.unconfirmedUntil === undefined;
+  const problem = isConfirmed ? contactMethodProblem(state, person, method) : pager.refusal;
+  const ofTest = pager.test?.isAccepted ? 'unconfirmed' : 'testing';
+  const status = problem ? 'failing' : isConfirmed ? 'ready' : ofTest;
+  return {
+    status,
+    isConfirmed,
+    address: mayShowAddress ? method.address : undefined,
+    problem: problem || undefined,
+  } as const;
+}
+
+const ownPagers = query('pagers', {
+  ...SINCE,
+  summary:
+    'your pagers, and with the status none the other services that the chat offers; only a credential with the scope full gets the addresses',
+  row: {
+    service: PagerService,
+    status: PagerStatus,
+    isConfirmed: flag,
+    address: optional(text),
+    problem: optional(text),
+  },
+  answer: ({ state, person, actor }) => {
+    // Whoever knows an ntfy topic can read and acknowledge its pages.
+    const mayShowAddress = state.credentialWithKey(actor.device)?.scope === 'full';
+    return PAGER_SERVICE_NAMES.flatMap((service) => {
+      const own = pagersOf(state, person).filter((one) => one.service === service);
+      const offered = senderOf(state, service) ? [{ status: 'none', isConfirmed: false } as const] : [];
+      const rows = own.length > 0 ? own.map((one) => rowOf(state, person, one, mayShowAddress)) : offered;
+      return rows.map((row) => ({ service, ...row }));
+    });
+  },
+  format: (rows) =>
+    listed(
+      'your pagers',
+      rows,
+      ({ service, address, status, problem }) => `${service}: ${[address, status, problem].filter(Boolean).join(', ')}`,
+    ),
+});
+
+export const pagers = feature({
+  commands: [
+    { ...setPager, ...SINCE },
+    { ...removePager, ...SINCE },
+    { ...acknowledgePage, ...SINCE },
+  ],
+  queries: [ownPagers],
+  tables: [Pagers, PagerSetups, PagerRings],
+  access: { guests: ['set-pager', 'remove-pager', 'pagers'], credentials: ['set-pager', 'remove-pager'] },
+});

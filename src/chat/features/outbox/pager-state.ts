@@ -1,0 +1,120 @@
+/**
+ * The state of pagers (ADR 102). A pager is a contact method that gets only pages, through a service that can ring a
+ * silenced phone. Its address and its queue are in contact-methods.ts, and on-call/pagers.ts has the commands.
+ */
+
+import { count, flag, listOf, type Of, optional, record, textTo } from '../../../lib/schema';
+import { budgetOwnerOf, isTrustedToPage } from '../../rules/budgets';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { VERSION_0_6 } from '../../values/cluster';
+import { NOTICE_SENDER, PersonKey } from '../../values/ids';
+import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../values/limits';
+import { Problem } from '../../values/mail';
+import { PAGE_REFERENCE, Receipt } from '../../values/outbox';
+import { PAGER_SERVICE_NAMES, PagerService } from '../../values/pager-services';
+import { type ContactMethod, contactMethodsOf, updateContactMethods } from './contact-methods';
+
+/** How long a new pager waits for the acknowledgement of its test page, before it is removed. */
+export const CONFIRM_MS = HOUR_MS;
+/** How many of a pager's latest pages can be acknowledged in its service's app. */
+export const MAX_RECEIPTS = 8;
+
+const Pager = record({
+  /** The number of its contact method. */
+  method: count,
+  person: PersonKey,
+  service: PagerService,
+  /** The ID of the credential that has added it, and when, in milliseconds since the epoch. */
+  setBy: count,
+  setAt: count,
+  /** Set until its first test page is acknowledged: when it is removed otherwise, on the log's monotonic clock. */
+  unconfirmedUntil: optional(count),
+  /** The notice in its person's own conversation for which it has a test page that nobody has acknowledged. */
+  test: optional(record({ index: count, position: count, isAccepted: flag })),
+  /** Why the service has refused the latest page to this address. */
+  refusal: Problem,
+  /** The pages whose acknowledgement a gateway asks the service for, until a time on the log's monotonic clock. */
+  receipts: listOf(record({ ...PAGE_REFERENCE, receipt: Receipt, position: count, until: count }), MAX_RECEIPTS),
+});
+export type Pager = Of<typeof Pager>;
+
+export const Pagers = table('pagers', {
+  row: Pager,
+  key: ({ method }) => String(method),
+  indexes: {
+    person: ({ person }) => person,
+    polled: ({ service, receipts }) => (receipts.length > 0 ? service : undefined),
+  },
+  bounds: (limits) => ({ rows: 2 * PAGER_SERVICE_NAMES.length * limits.people }),
+  expiresAt: ({ unconfirmedUntil }) => unconfirmedUntil,
+  sweepDelayMs: () => MINUTE_MS,
+  deleteOn: { personRemoved: ['person'], personErased: ['person'], personForgotten: ['person'] },
+  onDelete: ({ person, method }, state) =>
+    updateContactMethods(state, person, (one) => (one.number === method ? undefined : one)),
+  since: VERSION_0_6,
+});
+
+/** The test pages of the last week that went to unconfirmed pagers, for `PAGER_SETUPS`. */
+export const PagerSetups = table('pagerSetups', {
+  row: record({
+    method: count,
+    by: PersonKey,
+    /** When it was asked for, on the log's monotonic clock. */
+    at: count,
+    /** A hash of the service and the address; '' once the address has acknowledged a test page. */
+    addressHash: textTo(32),
+  }),
+  key: ({ method }) => String(method),
+  indexes: { by: ({ by }) => by, addressHash: ({ addressHash }) => addressHash || undefined },
+  bounds: () => ({ rows: PAGER_SETUPS.ofAllPerWeek }),
+  expiresAt: ({ at }) => at + 7 * DAY_MS,
+  sweepDelayMs: () => HOUR_MS,
+  deleteOn: { personErased: ['by'], personForgotten: ['by'] },
+  since: VERSION_0_6,
+});
+
+/** How often each budget owner has rung a pager in the day that began at `since`, on the log's monotonic clock. */
+export const PagerRings = table('pagerRings', {
+  row: record({ budgetOwner: PersonKey, since: count, rings: count }),
+  key: ({ budgetOwner }) => budgetOwner,
+  bounds: (limits) => ({ rows: limits.people }),
+  deleteOn: { personForgotten: ['key'] },
+  since: VERSION_0_6,
+});
+
+export function pagerOf(state: ChatState, { number }: Pick<ContactMethod, 'number'>): Pager | undefined {
+  return state.table(Pagers).get(String(number));
+}
+
+/** A person's pagers, oldest first. */
+export function pagersOf(state: ChatState, person: PersonKey): readonly Pager[] {
+  return state
+    .table(Pagers)
+    .find('person', person)
+    .sort((a, b) => a.method - b.method);
+}
+
+/** Whether a contact method is a pager that gets nothing but its test page, because nobody has acknowledged that yet. */
+export function isUnconfirmed(state: ChatState, method: ContactMethod): boolean {
+  return pagerOf(state, method)?.unconfirmedUntil !== undefined;
+}
+
+export function confirmedMethodsOf(state: ChatState, person: PersonKey): readonly ContactMethod[] {
+  return contactMethodsOf(state, person).filter((one) => !isUnconfirmed(state, one));
+}
+
+/**
+ * Counts one ring of a pager against the daily limit of the account that causes it.
+ * @returns false if that limit is reached, so that the pager must not ring
+ */
+export function takeRing(state: ChatState, sender: PersonKey, isRepetition: boolean): boolean {
+  const budgetOwner = budgetOwnerOf(state, sender);
+  if (sender === NOTICE_SENDER || isTrustedToPage(state, budgetOwner)) return true;
+  const now = state.monotonicTime;
+  const before = state.table(PagerRings).get(budgetOwner);
+  const { since, rings } = before && now < before.since + DAY_MS ? before : { since: now, rings: 0 };
+  if (rings >= PAGER_RINGS_PER_DAY / (isRepetition ? 2 : 1)) return false;
+  state.table(PagerRings).put({ budgetOwner, since, rings: rings + 1 });
+  return true;
+}

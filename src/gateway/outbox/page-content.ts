@@ -1,0 +1,99 @@
+/** Words a page for somebody who was asleep: what is broken and since when, why they are paged, the details, and the links. */
+
+import { formatListedAlerts } from '../../chat/values/alerts';
+import type { Card } from '../../chat/values/cards';
+import { eventsOf } from '../../chat/values/events';
+import { roomLabel } from '../../chat/values/names';
+import { clipped } from '../../chat/values/text';
+import type { MessageEvent } from '../../client/session/events';
+import { eventOf } from '../../client/session/log-events';
+import { linksOf, plainOf } from '../../client/text/markdown';
+import { noteOf } from '../../client/text/notifications';
+import { sanitizeLine } from '../../client/text/sanitize';
+import type { DueNotification, PageFacts } from '../../protocol/wire/outbox';
+import type { PageContent } from '../channels/channel';
+
+/** Length limits in UTF-16 units. A lock screen shows about as much of a title. */
+const MAX_UNITS = { title: 80, line: 300, text: 2000, link: 1000, linkTitle: 30 };
+const MAX_LINKS = 5;
+
+type Wording = Pick<PageContent, 'title' | 'links'> & { readonly lines: readonly string[] };
+
+/**
+ * @param chatUrl the web app's URL
+ * @returns undefined if the notification has no message
+ */
+export function pageContentOf(
+  { kind, nick, messages }: DueNotification,
+  facts: PageFacts,
+  chatUrl: string,
+  acknowledgeUrl: string,
+): PageContent | undefined {
+  const [message] = eventsOf(messages).map(eventOf);
+  if (message?.type !== 'message') return undefined;
+  const note = noteOf({ ...message, urgent: false }, nick);
+  const { title, lines, links } =
+    kind === 'test' ? wordTest(nick, new URL(chatUrl).host) : wordPage(message, note.title, facts);
+  const text = lines
+    .map((line) => oneLine(line, MAX_UNITS.line))
+    .filter(Boolean)
+    .join('\n');
+  const usable = links.filter(({ url }) => url.length <= MAX_UNITS.link).slice(0, MAX_LINKS);
+  return {
+    title: oneLine(title, MAX_UNITS.title),
+    text: clipped(text, MAX_UNITS.text),
+    links: usable.map((link) => ({ title: oneLine(link.title, MAX_UNITS.linkTitle), url: sanitizeLine(link.url) })),
+    url: `${chatUrl}#${note.link}`,
+    acknowledgeUrl,
+  };
+}
+
+function oneLine(text: string, units: number): string {
+  return clipped(sanitizeLine(text.replace(/\s+/g, ' ')).trim(), units);
+}
+
+/** The address may be a stranger's, who must not take the button for the way to stop the pages. */
+function wordTest(nick: string, host: string): Wording {
+  const lines = [
+    `Acknowledge this test, and the pages of ${nick} at ${host} will ring this phone.`,
+    `If you are not ${nick}, ignore it. It stops by itself.`,
+  ];
+  return { title: `Test page for ${nick}`, lines, links: [] };
+}
+
+/** @param origin the sender and the room, as in `ann in #ops` */
+function wordPage(message: MessageEvent, origin: string, { reason, since, others }: PageFacts): Wording {
+  const { alert, cards: [card] = [], text } = message;
+  if (!alert || !card) {
+    const lines = plainLines(text);
+    const links = linksOf(text, false).map((url) => ({ title: 'Link', url }));
+    const title = [origin, lines.join(' ')].filter(Boolean).join(': ');
+    return { title, lines: [...lines, since && `Firing ${since}.`, others, reason], links };
+  }
+  const count = alert.firing > 1 ? `, ${alert.firing} alerts` : '';
+  const title = card.title || plainLines(card.text ?? '')[0] || `Alert in ${roomLabel(message.room)}`;
+  const lines = [
+    // A title that was cut is repeated in full.
+    title.length > MAX_UNITS.title ? title : '',
+    `Firing ${since} (${alert.severity}${count}). From ${origin}.`,
+    reason,
+    others && `${others}.`,
+    ...plainLines(card.text ?? ''),
+    ...(alert.listed ? formatListedAlerts(alert.listed, alert.total) : []),
+    ...(card.fields ?? []).map(({ name, value }) => `${name}: ${plainOf(value)}`),
+  ];
+  return { title, lines, links: linksOfCard(card) };
+}
+
+function plainLines(markdown: string): readonly string[] {
+  return markdown.split('\n').map(plainOf).filter(Boolean);
+}
+
+function linksOfCard({ url, text = '', buttons = [] }: Card): PageContent['links'] {
+  const links = [
+    ...buttons.map((button) => ({ title: button.label, url: button.url })),
+    ...(url ? [{ title: 'Details', url }] : []),
+    ...linksOf(text, false).map((one) => ({ title: 'Link', url: one })),
+  ];
+  return links.filter((link, at) => links.findIndex((one) => one.url === link.url) === at);
+}

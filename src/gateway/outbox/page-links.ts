@@ -1,0 +1,36 @@
+/**
+ * The links that acknowledge a page without signing in (ADR 102). A link holds everything that it may do, sealed with the
+ * gateways' shared secret, so any gateway can serve it, also after the one that has sent it has died.
+ */
+
+import { DAY_MS } from '../../chat/values/limits';
+import type { PageReference } from '../../chat/values/outbox';
+import type { Machine } from '../../lib/machine';
+import type { Sealer } from '../sessions/sealer';
+
+const PURPOSE = 'page link';
+/** Each repetition of a page has a new link, so a link need only last until its recipient wakes up. */
+const VALID_MS = DAY_MS;
+
+type Sealed = [method: number, room: number, index: number, revision: number, expiresAtSeconds: number];
+
+export class PageLinks {
+  constructor(
+    private readonly sealer: Pick<Sealer, 'seal' | 'open'>,
+    private readonly clock: Machine['clock'],
+  ) {}
+
+  /** Returns the link's path, relative to the web app's URL. */
+  pathOf({ method, room, index, revision }: PageReference): string {
+    const sealed: Sealed = [method, room, index, revision, Math.ceil((this.clock.wallMs() + VALID_MS) / 1000)];
+    return `ack/${this.sealer.seal(PURPOSE, sealed)}`;
+  }
+
+  /** @returns undefined if the token is forged, damaged or has expired */
+  open(token: string): PageReference | undefined {
+    const sealed = this.sealer.open<Sealed>(PURPOSE, token);
+    if (!sealed || sealed[4] * 1000 < this.clock.wallMs()) return undefined;
+    const [method, room, index, revision] = sealed;
+    return { method, room, index, revision };
+  }
+}

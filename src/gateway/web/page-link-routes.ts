@@ -1,0 +1,105 @@
+/**
+ * Serves the links that acknowledge a page (ADR 102). A GET only shows a button, because mail scanners open links. A POST
+ * acknowledges. The pages have no script, set no cookie, and say nothing about the alert or about who has answered it.
+ */
+
+import { createHash } from 'node:crypto';
+import { Hono } from 'hono';
+import type { PageReference } from '../../chat/values/outbox';
+import { setBounded } from '../../lib/bounded-map';
+import type { Machine } from '../../lib/machine';
+import { TokenBucket } from '../../lib/rate';
+import type { Problem } from '../http/error';
+import type { Requests } from '../http/requests';
+import { orThrow, respond, statusOf, tooMany } from '../http/responses';
+import type { Bindings } from '../http/server';
+import type { GatewaySession } from '../sessions/gateway-session';
+
+/** Returns what a link's token may acknowledge; undefined if the token is not valid. */
+export type OpenPageLink = (token: string) => PageReference | undefined;
+
+/** Each POST becomes a log entry of the gateway, so the links of one contact method are limited to this rate. */
+const POSTS = { perSecond: 1, burst: 10 };
+const MAX_BUCKETS = 10_000;
+
+const STYLE =
+  ':root{color-scheme:light dark}body{font:1.2rem/1.5 system-ui,sans-serif;max-width:26rem;margin:12vh auto;padding:0 1.2rem}' +
+  'button{font:inherit;font-weight:600;width:100%;padding:1.2rem;border:0;border-radius:.6rem;background:#1a56c4;color:#fff}';
+const HEADERS = {
+  'content-security-policy': `default-src 'none'; style-src 'sha256-${createHash('sha256').update(STYLE).digest('base64')}'; form-action 'self'; frame-ancestors 'none'`,
+  'referrer-policy': 'no-referrer',
+  'x-robots-tag': 'noindex',
+  // The web app of ntfy sends the POST from its own origin. The token is the only credential, so any origin may.
+  'access-control-allow-origin': '*',
+};
+
+/** @param body HTML */
+function page(status: number, title: string, body: string): Response {
+  const head = `<meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${title}</title><style>${STYLE}</style>`;
+  const html = `<!doctype html><html lang="en">${head}<main><h1>${title}</h1>${body}<p><a href="../">Open the chat</a></p></main></html>\n`;
+  return respond(html, 'text/html; charset=utf-8', status, HEADERS);
+}
+
+const button = (label: string) => `<form method="post"><button>${label}</button></form>`;
+
+function invalidLink(): Response {
+  return page(410, 'This link is not valid', '<p>It has expired, or is incomplete. Nothing was acknowledged.</p>');
+}
+
+function failure({ code }: Problem): Response {
+  const status = statusOf(code);
+  if (status === 429 || status >= 500)
+    return page(
+      status,
+      'Not confirmed',
+      `<p>The chat cannot take the acknowledgement right now.</p>${button('Try again')}`,
+    );
+  const why = code === 'no-such-message' ? 'The alert has changed since this page.' : 'This link has ended.';
+  return page(409, 'Not acknowledged', `<p>${why} You may still be paged: use the latest page, or the chat.</p>`);
+}
+
+export function pageLinkRoutes(
+  open: OpenPageLink,
+  requests: Requests,
+  gateway: GatewaySession,
+  clock: Machine['clock'],
+) {
+  const buckets = new Map<number, TokenBucket>();
+
+  function isWithinRate({ method }: PageReference): boolean {
+    const nowMs = clock.monotonicMs();
+    const bucket = buckets.get(method) ?? new TokenBucket(POSTS.perSecond, POSTS.burst, nowMs);
+    setBounded(buckets, method, bucket, MAX_BUCKETS);
+    return bucket.take(1, nowMs);
+  }
+
+  return new Hono<{ Bindings: Bindings }>()
+    .get('/ack/:token', ({ req }) =>
+      open(req.param('token'))
+        ? page(
+            200,
+            'You were paged',
+            `<p>Acknowledge to say that you are on it. That ends the repetitions.</p>${button('Acknowledge')}`,
+          )
+        : invalidLink(),
+    )
+    .post('/ack/:token', ({ req, env }) =>
+      requests.run(
+        env,
+        async (request) => {
+          const reference = open(req.param('token'));
+          if (!reference) return invalidLink();
+          if (!isWithinRate(reference)) throw tooMany('this link was used too often');
+          request.setTimeout();
+          request.markSubmitted();
+          orThrow(await request.wait(gateway.get().post({ type: 'acknowledge-page', ...reference })));
+          return page(
+            200,
+            'Acknowledged',
+            '<p>This page is not repeated. If somebody else was first, it stays theirs.</p>',
+          );
+        },
+        failure,
+      ),
+    );
+}
