@@ -57,6 +57,8 @@ function build() {
       '-p',
       root,
       '--noCheck',
+      // src/gateway/channels/load-pager.ts imports files by their `.ts` names.
+      '--rewriteRelativeImportExtensions',
       '--outDir',
       next,
     ];

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type * as z from 'zod';
+import { PAGER_SERVICE_NAMES } from '../chat/values/pager-services';
 import { fileProblem } from '../lib/system-errors';
 import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
@@ -75,6 +76,10 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     access: { mode: written.access, firstAdmin: undefined, ...people, webHost },
     signIn: written.signIn && signInOf(file, written.signIn.oidc),
     mail: written.mail,
+    pagers: PAGER_SERVICE_NAMES.flatMap((service) => {
+      const pager = written.pagers?.[service];
+      return pager ? { service, url: pager.url } : [];
+    }),
     url,
     formerHost: written.formerHost,
     certificates: written.certificates,
@@ -129,7 +134,7 @@ function readText(file: string): string {
 function showIssue(file: string, written: unknown, issue: z.core.$ZodIssue): readonly string[] {
   if (issue.code !== 'unrecognized_keys') {
     const found = valueAt(written, issue.path);
-    const mayHavePassword = found !== undefined && ['mail', 'mail.url'].includes(showPath(issue.path));
+    const mayHavePassword = found !== undefined && /^(mail(\.url)?$|pagers)/.test(showPath(issue.path));
     return [showProblem(placeOf(file, issue.path), mayHavePassword ? '…' : found, issue.message)];
   }
   return issue.keys.map((key) => {

@@ -10,6 +10,7 @@ import {
   type SignInRules,
 } from '../chat/values/access-rules';
 import { MAIL_ADDRESS } from '../chat/values/mail';
+import { PAGER_SERVICE_NAMES, PAGER_SERVICES, type PagerService } from '../chat/values/pager-services';
 import { attempt } from '../lib/attempt';
 import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
@@ -226,6 +227,24 @@ const mail = object('an object with url and from', {
   from: z.string(A_SENDER).refine((text) => MAIL_ADDRESS.test(text.replace(/^[^<>\r\n]*<(.*)>$/, '$1')), A_SENDER),
 });
 
+const A_PAGER_URL = { error: 'an address like https://pager.example.org, without a user or password' };
+
+function isPagerUrl(text: string): boolean {
+  return /^https?:\/\/[^/?#@\s]+([/?][^#\s]*)?$/i.test(text) && URL.canParse(text);
+}
+
+function pager(service: PagerService) {
+  const { defaultUrl } = PAGER_SERVICES[service];
+  const url = z.string(A_PAGER_URL).refine(isPagerUrl, A_PAGER_URL);
+  return object('an object with url', { url: defaultUrl ? url.default(defaultUrl) : url }).optional();
+}
+
+/** The services through which the gateways page. docs/how-to/pagers.md explains the keys. */
+const pagers = object(
+  `an object with any of ${PAGER_SERVICE_NAMES.join(', ')}`,
+  Object.fromEntries(PAGER_SERVICE_NAMES.map((service) => [service, pager(service)])),
+);
+
 export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
 
 /** The schema of a section of numeric settings. `table` has each setting's minimum, maximum and default. */
@@ -278,12 +297,19 @@ export const clusterSchema = object('an object with cluster, servers and balance
   people: people.prefault({}),
   signIn: object('an object with oidc', { oidc }).optional(),
   mail: mail.optional(),
+  pagers: pagers.optional(),
   timeouts: section(TIMEOUT_SETTINGS).prefault({}),
   limits: section(LIMIT_SETTINGS).prefault({}),
 }).refine(({ servers, founders }) => founders !== undefined || CLUSTER_SIZES.includes(servers.length), {
   ...SIZES,
   path: ['servers'],
 });
+
+/** A configured pager service. The path and query of its `url` may be secret, and so must never be shown. */
+export interface PagerConfig {
+  readonly service: PagerService;
+  readonly url: string;
+}
 
 /** A configuration file with the defaults filled in. */
 export type ClusterFile = z.output<typeof clusterSchema>;
@@ -328,6 +354,7 @@ export interface ClusterConfig {
   readonly signIn?: { readonly oidc: OidcConfig; readonly rules: SignInRules } | undefined;
   /** The gateways' mail server. Its `url` may contain a password, and so must never be shown. */
   readonly mail?: ClusterFile['mail'];
+  readonly pagers: readonly PagerConfig[];
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
   /** The chat's previous host name, from before `url` was changed. Caddy keeps serving it, so that browsers can migrate to the new URL. */

@@ -99,10 +99,16 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     'protocol/wire': ['limits'],
     paxos: ['options'],
-    chat: ['values/limits', 'values/access-rules', 'values/mail'],
+    chat: ['values/limits', 'values/access-rules', 'values/mail', 'values/pager-services'],
     'protocol/transport': 'types',
   },
-  'config/keys': { lib: 'all', config: 'all', 'protocol/wire': ['sealed-token'], 'protocol/transport': ['security'] },
+  'config/keys': {
+    lib: 'all',
+    config: 'all',
+    chat: ['values/pager-services'],
+    'protocol/wire': ['sealed-token'],
+    'protocol/transport': ['security'],
+  },
   'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
   balancer: {
     lib: 'all',
@@ -333,6 +339,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'web-push': ['gateway/push/deliver.ts'],
   ws: ['gateway/net/websockets.ts', 'client/library/transport.ts'],
   hono: ['gateway/routes.ts', 'gateway/http/', 'gateway/web/', 'gateway/api/', 'gateway/sign-in/', 'gateway/slack/'],
+  standardwebhooks: ['gateway/channels/pagers/webhook.ts'],
   'openid-client': ['gateway/sign-in/provider.ts'],
   '@hono/node-server': ['gateway/http/'],
   '@hono/node-server/utils/response': ['gateway/http/'],
@@ -395,6 +402,7 @@ function importsOf(node: ts.Node, found: Import[] = []): readonly Import[] {
 }
 
 function literal(node: ts.Node): string {
+  if (ts.isTemplateExpression(node)) return node.getText().slice(1, -1);
   return ts.isStringLiteralLike(node) ? node.text : node.getText();
 }
 

@@ -3,7 +3,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gatewaySecretFile, mailPasswordFiles } from '../../config/keys/gateway-secret';
+import { channelSecretFiles } from '../../config/keys/channel-secrets';
+import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
 import { recoveryFileOf } from '../../config/keys/recovery-file';
@@ -58,7 +59,7 @@ export function keyFilesOf(config: ClusterConfig, host: string): readonly string
   const hasBalancer = config.balancers.some((one) => hostOf(one.servers) === host);
   const secrets = [...servers, ...(hasBalancer ? [BALANCER] : []), CLIENT].map((one) => keyFileOf(config, one));
   const recovery = isBucket(config.backup?.to) ? [recoveryFileOf(config)] : [];
-  return [...secrets, ...recovery, gatewaySecretFile(config), ...mailPasswordFiles(config), publicKeysFile(config)];
+  return [...secrets, ...recovery, gatewaySecretFile(config), ...channelSecretFiles(config), publicKeysFile(config)];
 }
 
 /** Creates or refreshes the folder of a host from the configuration and the keys. @returns the folder */

@@ -7,7 +7,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { gatewaySecretFile, mailPasswordFiles } from '../../config/keys/gateway-secret';
+import { channelSecretFiles } from '../../config/keys/channel-secrets';
+import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { makeKeyFor } from '../../config/keys/generate';
 import { BALANCER, CLIENT, keyFileOf, partsOf, serverHolder } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
@@ -101,7 +102,7 @@ export function setupOf(config: ClusterConfig): Uint8Array {
   const { $schema, founders, generation, members, ...content } = JSON.parse(readFileSync(config.file, 'utf8'));
   const shared = [BALANCER, CLIENT].map((holder) => keyFileOf(config, holder));
   const files = new Map(
-    [...shared, gatewaySecretFile(config), ...mailPasswordFiles(config), publicKeysFile(config)].map((file) => [
+    [...shared, gatewaySecretFile(config), ...channelSecretFiles(config), publicKeysFile(config)].map((file) => [
       path.basename(file),
       file,
     ]),

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { readMailPassword } from '../../config/keys/gateway-secret';
+import { checkPagerSecrets, readMailPassword } from '../../config/keys/channel-secrets';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
@@ -86,8 +86,9 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   const hosts = logins.length > 0 ? [...new Set(logins.map((login) => withoutUser(login).toLowerCase()))] : all;
   const unknown = hosts.find((host) => !all.includes(host));
   if (unknown) throw usageError(`${unknown}: not a host in ${config.file}; allowed: ${all.join(', ')}`);
-  // Validate the mail password file now. If it is missing or readable by others, every host would fail later.
+  // Validate the channels' secrets now. If one is missing or readable by others, every host would fail later.
   readMailPassword(config);
+  checkPagerSecrets(config);
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
   rememberUsers(config.file, logins);

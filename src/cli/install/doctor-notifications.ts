@@ -1,9 +1,9 @@
 /**
- * The checks of `synod doctor` for notifications: whether this host reaches the mail server, and which delivery
- * problems the cluster has recorded.
+ * The checks of `synod doctor` for notifications: whether this host reaches the mail server and the pager
+ * services, and which delivery problems the cluster has recorded.
  */
 import { gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
-import type { ClusterConfig } from '../../config/schema';
+import type { ClusterConfig, PagerConfig } from '../../config/schema';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
 import { attempt } from '../../lib/attempt';
 import { settledWithin } from '../../lib/machine';
@@ -11,25 +11,35 @@ import { ok, problem, type Verdict, warning } from '../../tools/monitor/findings
 import { connectionTo, targetOf } from '../chat/target';
 import { belongsHere } from '../hosts/host-folders';
 import { connectAsGateway, smtpOf } from '../run/gateway-cluster';
+import { pagerOf } from '../run/pagers';
 
 const TIMEOUT_MS = 5000;
 
 export async function checkNotifications(config: ClusterConfig): Promise<readonly Verdict[]> {
-  return (await Promise.all([checkMailServer(config), checkChannels(config)])).flat();
+  const pagers = config.pagers.map((pager) => checkPager(config, pager));
+  return (await Promise.all([checkMailServer(config), ...pagers, checkChannels(config)])).flat();
 }
 
 async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[]> {
   const why = await smtpOf(config)?.check();
   if (why === undefined) return [];
   if (why === '') return [ok('the mail server answers this host')];
-  // On a machine without a gateway, such as the admin's computer, an unreachable mail server is only a warning.
+  const advice = 'check the mail server, and the setting "mail" in cluster.json';
+  return [cannotSend(config, `this host cannot send mail: ${why}`, advice)];
+}
+
+async function checkPager(config: ClusterConfig, pager: PagerConfig): Promise<Verdict> {
+  const why = await (await pagerOf(config, pager)).check?.();
+  const setting = `pagers.${pager.service}`;
+  if (!why) return ok(`the service of ${setting} answers this host`);
+  const advice = `check the service, its secret, and the setting "${setting}" in cluster.json`;
+  return cannotSend(config, `this host cannot page through ${setting}: ${why}`, advice);
+}
+
+/** On a machine without a gateway, such as the admin's computer, an unreachable service is only a warning. */
+function cannotSend(config: ClusterConfig, text: string, advice: string): Verdict {
   const isHost = config.balancers.some(({ servers }) => belongsHere(config)(servers));
-  return [
-    (isHost ? problem : warning)(
-      `this host cannot send mail: ${why}`,
-      'check the mail server, and the setting "mail" in cluster.json',
-    ),
-  ];
+  return (isHost ? problem : warning)(text, advice);
 }
 
 async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]> {

@@ -3,6 +3,7 @@
 import type { AddressBook } from '../../client/session/balancers';
 import type { SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
+import { readMailPassword } from '../../config/keys/channel-secrets';
 import {
   gatewayKeyOf,
   gatewaySecretFile,
@@ -11,7 +12,6 @@ import {
   makeGatewaySecret,
   readClientSecret,
   readGatewaySecret,
-  readMailPassword,
   sealingKeyOf,
   vapidKeysOf,
 } from '../../config/keys/gateway-secret';

@@ -5,7 +5,8 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, fchownSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { gatewaySecretFile, mailPasswordFiles } from '../../config/keys/gateway-secret';
+import { channelSecretFiles } from '../../config/keys/channel-secrets';
+import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
 import { OWNER_ONLY } from '../../config/keys/text-file';
@@ -53,7 +54,7 @@ export class GatewayUser {
       publicKeysFile(config),
       keyFileOf(config, CLIENT),
       gatewaySecretFile(config),
-      ...mailPasswordFiles(config),
+      ...channelSecretFiles(config),
     ])
       share(file, path.basename(file));
     share(path.join(path.dirname(config.file), THIS_HOST_FILE), THIS_HOST_FILE);

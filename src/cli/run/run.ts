@@ -8,6 +8,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkPagerSecrets } from '../../config/keys/channel-secrets';
 import { closeToOwnGroup } from '../../config/keys/text-file';
 import type { BackupConfig, ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
@@ -91,6 +92,7 @@ class Host {
   constructor(private readonly flags: HostFlags) {
     this.config = configOf(flags);
     this.wanted = partsOf(this.config, flags);
+    if (this.wanted.some(({ kind }) => kind === 'gateway')) checkPagerSecrets(this.config);
     this.gatewayUser = flags.gatewayUser === undefined ? undefined : new GatewayUser(flags.gatewayUser);
     this.loaded = stateOfFiles(this.config);
     this.backup = this.config.backup;
@@ -150,6 +152,7 @@ class Host {
     const wanted = partsOf(config, this.flags);
     const gateway = wanted.find((part) => part.kind === 'gateway');
     if (gateway) (await import('./gateway')).checkGateway(gateway.flags);
+    if (gateway) checkPagerSecrets(config);
     const state = stateOfFiles(config);
     const hasChanged = state !== this.loaded;
     this.loaded = state;

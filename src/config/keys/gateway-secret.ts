@@ -102,23 +102,6 @@ export function mailKeyOf(secret: Uint8Array): Uint8Array {
   return derived(secret, 'synod letters');
 }
 
-/**
- * The path of the mail password file, as a list of one. The list is empty if `mail.url` has no user, or includes the
- * password.
- */
-export function mailPasswordFiles({ keys, mail }: Pick<ClusterConfig, 'keys' | 'mail'>): readonly string[] {
-  const url = mail && new URL(mail.url);
-  return url?.username && !url.password ? [path.join(keys, 'mail.password')] : [];
-}
-
-/** Reads the password for the mail server. Throws a `ConfigError` if its file is unusable. */
-export function readMailPassword(config: Pick<ClusterConfig, 'keys' | 'mail'>): string {
-  const [file] = mailPasswordFiles(config);
-  if (!file) return config.mail ? decodeURIComponent(new URL(config.mail.url).password) : '';
-  requireOwnerOnly(file);
-  return textOf(file, 'put the password for the mail server into it').replace(/\r?\n$/, '');
-}
-
 function derived(secret: Uint8Array, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, '', purpose, SECRET_BYTES));
 }

@@ -37,6 +37,7 @@ export function configOf(plan: Plan): ClusterConfig {
     storage: plan.storage,
     maxBackupAgeHours: 0,
     scrubHours: SCRUB_MS / 3_600_000,
+    pagers: [],
     keys: '',
     access: { ...OPEN_TO_ALL, firstAdmin: personKey(FIRST_ADMIN.number), gatewayKey: personKey(GATEWAY) },
     // Clone the limits for speed. An object built with spreads gets a new hidden class in V8 each time, so every run would deoptimize the

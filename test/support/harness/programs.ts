@@ -19,6 +19,7 @@ const INSTALLED = {
   curl: findProgram('curl'),
   python3: findProgram('python3'),
   alertmanager: findProgram('alertmanager'),
+  ntfy: findProgram('ntfy'),
   apprise: findProgram('apprise'),
   schemathesis: findProgram('schemathesis'),
   'openapi-python-client': findProgram('openapi-python-client'),

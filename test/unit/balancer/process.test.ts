@@ -200,6 +200,7 @@ describe('the balancer on sockets', () => {
       storage: 'memory',
       maxBackupAgeHours: 0,
       scrubHours: 24,
+      pagers: [],
       keys: '',
       access: OPEN_TO_ALL,
       limits: {

@@ -229,7 +229,7 @@ describe('loading a configuration', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: $schema, cluster, servers, founders, generation, members, balancers, balancer, storage, backup, maxBackupAgeHours, scrubHours, keys, access, url, formerHost, certificates, gateway, people, signIn, mail, timeouts, limits',
+      'colour: unknown key, allowed: $schema, cluster, servers, founders, generation, members, balancers, balancer, storage, backup, maxBackupAgeHours, scrubHours, keys, access, url, formerHost, certificates, gateway, people, signIn, mail, pagers, timeouts, limits',
     ],
     [
       'a list of admins',
@@ -427,4 +427,32 @@ test.each([...REMOVED_SETTINGS])('the removed setting %s is refused with the adv
   expect(problems(written((config) => Object.assign(config, section)))).toEqual([
     `${setting}: this setting no longer exists; ${remedy}`,
   ]);
+});
+
+describe('the pagers', () => {
+  const withPagers = (pagers: unknown) => written((config) => Object.assign(config, { pagers }));
+
+  test("may have private addresses, and Pushover's address has a default", () => {
+    expect(load(withPagers({ webhook: { url: 'http://10.0.0.5:8090/ring?key=1' }, pushover: {} })).pagers).toEqual([
+      { service: 'pushover', url: 'https://api.pushover.net' },
+      { service: 'webhook', url: 'http://10.0.0.5:8090/ring?key=1' },
+    ]);
+  });
+
+  test('refuse an unknown service', () => {
+    expect(problems(withPagers({ ntyf: {} }))).toEqual([
+      expect.stringMatching(/^pagers.ntyf: unknown key, allowed: ntfy, pushover, webhook/),
+    ]);
+  });
+
+  test.each([
+    'ntfy.example.org/hidden',
+    'ftp://a/hidden',
+    'https://user:hidden@a',
+    'https://a:99999/hidden',
+    undefined,
+  ])('refuse the URL %s in one line that does not show it', (url) => {
+    const lines = problems(withPagers({ ntfy: { url } }));
+    expect(lines).toEqual([expect.stringMatching(/^pagers.ntfy.url: found ("…"|nothing), allowed: an address like/)]);
+  });
 });

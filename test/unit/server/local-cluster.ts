@@ -72,6 +72,7 @@ export class LocalCluster {
       storage: 'memory',
       maxBackupAgeHours: 0,
       scrubHours: 24,
+      pagers: [],
       keys: '',
       access,
       limits: {

@@ -4,13 +4,14 @@ import os from 'node:os';
 import path from 'node:path';
 import { targetOf } from '../../../../src/cli/chat/target';
 import { configOf } from '../../../../src/cli/common/context';
-import { fillHostFolder } from '../../../../src/cli/hosts/host-folders';
+import { fillHostFolder, keyFilesOf } from '../../../../src/cli/hosts/host-folders';
 import { refuseWrongHost } from '../../../../src/cli/hosts/host-names';
+import { setupOf } from '../../../../src/cli/hosts/recovery';
 import { deploy } from '../../../../src/cli/install/deploy';
 import { init } from '../../../../src/cli/install/init';
 import { GatewayUser } from '../../../../src/cli/run/gateway-user';
 import { homeOf } from '../../../../src/cli/run/host-parts';
-import { readMailPassword } from '../../../../src/config/keys/gateway-secret';
+import { readMailPassword, readPagerSecret } from '../../../../src/config/keys/channel-secrets';
 
 // Fakes DNS: the name `a` resolves to this host, and the name `c` does not resolve.
 jest.mock('node:dns/promises', () => ({
@@ -75,4 +76,32 @@ test("deploy refuses a mail password file that is missing or readable by others,
   chmodSync(file, 0o600);
   await fillHostFolder(configIn('mail'), 'y');
   expect(readMailPassword(configIn('mail/y'))).toBe('secret');
+});
+
+test("deploy refuses a missing or exposed secret of a pager service, and the hosts, the gateway's user and the backup get the secrets", async () => {
+  await init({ hosts: 'x,y,z', admin: 'A'.repeat(43), basePort: 7400, out: at('pagers') });
+  const config = at('pagers/cluster.json');
+  const file = at('pagers/keys/pushover.token');
+  const pagers = { ntfy: { url: 'https://ntfy.example.org' }, pushover: {} };
+  writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(config, 'utf8')), pagers }));
+  await expect(deploy([], { config })).rejects.toThrow(
+    `${file}: not found; put the secret for pagers.pushover into it`,
+  );
+  writeFileSync(file, '\n');
+  await expect(deploy([], { config })).rejects.toThrow('does not contain exactly one word');
+  writeFileSync(file, 'secret\n');
+  chmodSync(file, 0o644);
+  await expect(deploy([], { config })).rejects.toThrow('chmod 600');
+  chmodSync(file, 0o600);
+  expect(keyFilesOf(configIn('pagers'), 'y').filter((one) => one.endsWith('.token'))).toEqual([file]);
+  expect(readPagerSecret(configIn('pagers'), 'ntfy')).toBe('');
+
+  writeFileSync(at('pagers/keys/ntfy.token'), 'optional', { mode: 0o600 });
+  await fillHostFolder(configIn('pagers'), 'y');
+  process.env.RUNTIME_DIRECTORY = mkdtempSync(at('copies-'));
+  const flags = new GatewayUser(os.userInfo().username).handOver(configIn('pagers/y'), { host: '::', port: 6667 });
+  expect(readPagerSecret(configOf(flags), 'pushover')).toBe('secret');
+  expect(readPagerSecret(configOf(flags), 'ntfy')).toBe('optional');
+  const { keys } = JSON.parse(Buffer.from(setupOf(configIn('pagers/y'))).toString());
+  expect(keys).toMatchObject({ 'pushover.token': 'secret\n', 'ntfy.token': 'optional' });
 });

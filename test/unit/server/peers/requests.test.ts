@@ -28,6 +28,7 @@ const config: ClusterConfig = {
   storage: 'memory',
   maxBackupAgeHours: 0,
   scrubHours: 24,
+  pagers: [],
   keys: '',
   access: OPEN_TO_ALL,
   limits: { ...LIMITS, paxos: { ...LIMITS.paxos, requestTimeoutMs: 50 } },

@@ -1,0 +1,27 @@
+/**
+ * Loads the channel of a pager service. The folder `pagers` has one file for each row of `PAGER_SERVICES`, with the row's name. It exports
+ * `createChannel`, whose methods may throw an error with a message for users if the service cannot be used.
+ */
+import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
+import type { PagerService } from '../../chat/values/pager-services';
+import { clipped } from '../../chat/values/text';
+import type { Channel } from './channel';
+import type { PagerOptions } from './pager-client';
+
+interface PagerModule {
+  createChannel(options: PagerOptions): Channel;
+}
+
+/** @returns a channel whose methods never reject */
+export async function loadPager(service: PagerService, options: PagerOptions): Promise<Channel> {
+  // The file extension lets the bundler find all files that this import can name.
+  const { createChannel }: PagerModule = await import(`./pagers/${service}.ts`);
+  const { send, check, isAcknowledged } = createChannel(options);
+  const problemOf = (error: Error) => clipped(error.message, MAX_PROBLEM_UNITS);
+  return {
+    send: (notification, signal) =>
+      send(notification, signal).catch((error) => ({ result: 'unavailable', detail: problemOf(error) })),
+    ...(check && { check: () => check().catch(problemOf) }),
+    ...(isAcknowledged && { isAcknowledged: (receipt: string) => isAcknowledged(receipt).catch(() => false) }),
+  };
+}
