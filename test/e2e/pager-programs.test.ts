@@ -44,7 +44,7 @@ testWith(['ntfy'], 'ntfy accepts the largest pages, whatever their characters an
   const events = await ntfy.subscribe('bob');
   const { send } = await openPager('ntfy', ntfy.url, () => NTFY_TOKEN);
   const links = [3000, 970, 970, 970].map((units) => ({ title: '', url: `https://example.org/${'x'.repeat(units)}` }));
-  const texts = ['火', '🔥', '"\n', '火"'].map((one) => one.repeat(4000));
+  const texts = ['火', '🔥', '"\n', '火""'].map((one) => one.repeat(4000));
   for (const [at, text] of texts.entries()) {
     const page = { ...PAGE, title: '火'.repeat(500), text, links };
     expect(await send(pageTo('bob', { pageId: `p${at}`, page }))).toMatchObject({ result: 'accepted' });
