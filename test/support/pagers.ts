@@ -1,7 +1,7 @@
 /** A pager's channel on a clock that the test moves, and notifications for it. */
 import { PAGER_SERVICES, type PagerService } from '../../src/chat/values/pager-services';
-import type { Notification, PageContent } from '../../src/gateway/channels/channel';
 import { loadPager } from '../../src/gateway/channels/load-pager';
+import type { Notification, PageContent } from '../../src/gateway/channels/pager';
 import { systemClock, systemTimers } from '../../src/lib/machine';
 
 export const PAGE: PageContent = {

@@ -7,7 +7,7 @@
  */
 import { clipped, shorten, utf8Length } from '../../../chat/values/text';
 import { setBounded } from '../../../lib/bounded-map';
-import type { Channel, Notification, Outcome, PageContent } from '../channel';
+import type { Channel, Notification, Outcome, PageContent } from '../pager';
 import { type Answer, isSuccess, PagerClient, type PagerOptions, type Request } from '../pager-client';
 
 const HIGHEST_PRIORITY = 5;
