@@ -40,6 +40,7 @@ import { connectionTo, type Target } from '../chat/target';
 import { configOf, namesTo, tell } from '../common/context';
 import type { GatewayFlags } from './gateway';
 import { homeOf } from './host-parts';
+import { pagerOf } from './pagers';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
@@ -62,6 +63,9 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const name = flags.name ?? `${cluster}.synod`;
   const smtp = config && smtpOf(config);
   const sealer = new Sealer(mailKeyOf(secret), thisMachine);
+  const pagers = config
+    ? await Promise.all(config.pagers.map(async (one) => [one.service, await pagerOf(config, one)]))
+    : [];
   const pageLinks = new PageLinks(sealer, thisMachine.clock);
   const pushes = new OutboxSender({
     connect: connectAsGateway(connection, secret),
@@ -69,6 +73,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     channels: {
       'web-push': webPushOf(secret, url, name),
       mail: smtp && mailChannel(smtp, baseLink, thisMachine.clock),
+      ...Object.fromEntries(pagers),
     },
     derive: (purpose) => sealer.derive(purpose),
     chatUrl: () => baseUrlOf(baseLink()),
