@@ -70,12 +70,12 @@ function wordPage(message: MessageEvent, origin: string, { reason, since, others
     const title = [origin, lines.join(' ')].filter(Boolean).join(': ');
     return { title, lines: [...lines, since && `Firing ${since}.`, others, reason], links };
   }
-  const count = alert.firing > 1 ? `, ${alert.firing} alerts` : '';
+  const count = alert.firing > 1 ? `${alert.firing} alerts are firing ` : 'Firing ';
   const title = card.title || plainLines(card.text ?? '')[0] || `Alert in ${roomLabel(message.room)}`;
   const lines = [
     // A title that was cut is repeated in full.
     title.length > MAX_UNITS.title ? title : '',
-    `Firing ${since} (${alert.severity}${count}). From ${origin}.`,
+    `${count}${since}. Severity: ${alert.severity}. From ${origin}.`,
     reason,
     others && `${others}.`,
     ...plainLines(card.text ?? ''),

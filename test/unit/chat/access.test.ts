@@ -22,6 +22,7 @@ import { Heartbeats } from '../../../src/chat/features/alerts/heartbeats';
 import { Files } from '../../../src/chat/features/files/uploads';
 import { PushSender } from '../../../src/chat/features/outbox/contact-methods';
 import { MailService, setMailMethod, TransactionalMails } from '../../../src/chat/features/outbox/mail-state';
+import { ChannelOffers } from '../../../src/chat/features/outbox/senders';
 import type { ChatMachine } from '../../../src/chat/machine';
 import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { AlertCards } from '../../../src/chat/state/alerts';
@@ -170,6 +171,9 @@ const COMMANDS = `
   mail-texts         yes    .      .      .      .      .      .      .      .      .      .      .
   invite-by-mail     yes    yes    yes    yes    .      .      .      .      .      .      .      .
   test-notifications yes    yes    yes    yes    .      .      .      .      .      .      .      .
+  set-pager          yes    yes    yes    yes    .      .      .      .      .      .      .      .
+  remove-pager       yes    yes    yes    yes    yes    yes    .      .      .      .      .      .
+  acknowledge-page   .      .      .      .      .      .      .      .      .      .      .      .
   send-mail          .      .      .      .      .      .      .      .      .      .      .      .
   mail-code          .      .      .      .      .      .      .      .      .      .      .      .
   mailed             .      .      .      .      .      .      .      .      .      .      .      .
@@ -278,6 +282,7 @@ const QUERIES = `
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
+  pagers                yes    yes    yes    yes    yes    yes    .      yes    .      .      .      .
   notification-channels yes    yes    yes    yes    yes    yes    .      yes    .      .      .      .
   channel-problems   yes    .      .      .      .      .      .      .      .      .      .      .
   channel-checkup    .      .      .      .      .      .      .      .      .      .      .      .
@@ -632,6 +637,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     ...(['mail-unread', 'mail-texts'] as const).map((type) => ({ type, on })),
     { type: 'invite-by-mail', nick: 'newcomer', email: 'one@example.org' },
     { type: 'test-notifications' },
+    { type: 'set-pager', service: 'ntfy', address: 'topic' },
+    { type: 'remove-pager', service: 'ntfy' },
+    { type: 'acknowledge-page', method: 1, room: 1, index: 1, revision: 0 },
     { type: 'send-mail', problem: '' },
     { type: 'mail-code', id: 1, hash: hash.code },
     { type: 'mailed', id: 1, result: 'accepted', problem: '', ended: [] },
@@ -680,7 +688,7 @@ function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
   return world;
 }
 
-/** Adds a gateway that sends mail. If `by` is an admin, member or guest, also gives them an address and a pending confirmation code. */
+/** Adds a gateway that sends mail and pages by ntfy. If `by` is an admin, member or guest, also gives them an address and a pending confirmation code. */
 function addMail(state: ChatMachine, round: number, by: string): void {
   const session = id(0xd00);
   const { role = 'anonymous' } = state.people.get(by) ?? {};
@@ -689,6 +697,7 @@ function addMail(state: ChatMachine, round: number, by: string): void {
   state.apply(round, { time: 0, monotonicTime: 0, entries: [{ type: 'access', rules }, gateway] });
   state.table(PushSender).merge({ session });
   state.table(MailService).merge({ session });
+  state.table(ChannelOffers).put({ channel: 'ntfy', session, problem: '', number: 1 });
   if (!['admin', 'member', 'guest'].includes(role)) return;
   setMailMethod(state, by, 'old@example.org', 0);
   const letter = { id: 1, by, at: state.monotonicTime, to: 'new@example.org', invitation: 0, room: '' };
@@ -734,7 +743,7 @@ describe('for commands,', () => {
         const webhook = state.personNamed('webhook')?.key ?? '';
         if (name === 'heartbeat') state.table(Heartbeats).put({ ...HEARTBEAT, key: webhook });
         state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
-        if (/mail|test/.test(name)) addMail(state, world.round, own?.person ?? '');
+        if (/mail|test|pager/.test(name)) addMail(state, world.round, own?.person ?? '');
         const applied = state.apply(world.round, {
           time: 0,
           monotonicTime: 0,
@@ -1032,6 +1041,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'removal-effect':
     case 'health':
     case 'notification-channels':
+    case 'pagers':
     case 'channel-problems':
     case 'enabled-version':
     case 'permissions':

@@ -281,6 +281,11 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
     return { ...command, position: state.position + command.position, to: numbers };
   if (command.type === 'pushed' || command.type === 'pushed-call')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
+  if (command.type === 'acknowledge-page') {
+    const { method } = methodNumbered(state, numbers[command.method] ?? 0) ?? {};
+    const { room = '', index = command.index } = method?.notifications[0] ?? {};
+    return { ...command, method: method?.number ?? 0, room: state.roomsByKey.get(room)?.id ?? command.room, index };
+  }
   if (command.type === 'report-attempt') {
     const { method } = methodNumbered(state, numbers[command.id] ?? 0) ?? {};
     const sent = method?.notifications.slice(0, 1).map(({ position, time }) => ({ position, time })) ?? [];

@@ -337,6 +337,7 @@ export function beginning(): readonly Batch[] {
     groupOf(GATEWAY, 1, 0, [
       { type: 'send-pushes', vapid: VAPID, position: 0 },
       { type: 'send-mail', problem: '' },
+      { type: 'offer-channel', channel: 'ntfy', problem: '' },
     ]),
     groupOf(id(0xd1), 1, 0, [subscribing('phone')]),
   ];

@@ -29,6 +29,8 @@ export const mailCommands = fc.constantFrom<Command>(
   { type: 'mail-texts', on: false },
   { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org' },
   { type: 'test-notifications' },
+  { type: 'set-pager', service: 'ntfy', address: 'topic' },
+  { type: 'remove-pager', service: 'ntfy' },
 );
 
 /**
@@ -52,6 +54,13 @@ export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
     detail: fc.constantFrom('', 'down'),
     sent: fc.constant([]),
     ended: fc.constant([]),
+  }),
+  fc.record({
+    type: fc.constant('acknowledge-page' as const),
+    method: fc.nat(2),
+    room: fc.nat(2),
+    index: fc.nat(2),
+    revision: fc.nat(40),
   }),
   fc.constant<Command>({ type: 'mail-code', id: 0, hash: hashOfCode('mailed') }),
   fc.record({
