@@ -108,6 +108,11 @@ const WAYS_IN: Record<string, (story: Story) => Promise<void>> = {
     await story.does(EVE, { type: 'confirm-mailbox', code: 'code' });
     await story.does(EVE, { type: 'test-notifications' });
   },
+  'a pager': async (story) => {
+    await story.join();
+    await story.does(GATEWAY, { type: 'offer-channel', channel: 'webhook', problem: '' });
+    await story.does(EVE, { type: 'set-pager', service: 'webhook', address: ADDRESS });
+  },
   "an admin's entry for single sign-on": async (story) => {
     await story.invite();
     await story.does(ADMIN, { type: 'set-email', who: 'eve', email: ADDRESS });
