@@ -296,9 +296,9 @@ test('erasing removes every byte of a message and its edits, and nothing else, f
         .map((message) =>
           isDeleted(message) ? { ...message, kind: 'deleted', text: '', details: undefined } : message,
         );
-      // `floor` counts the messages that retention deletes. It also serves as the log position up to which events are deleted, which
-      // is safe because a message's position is never lower than its number.
-      const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
+      // `floor` counts the messages that retention deletes. As in the chat, its position is that of the last of them.
+      const to = { position: messages[floor - 1]?.position ?? 0, index: floor };
+      const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to }];
       erase(history, store, { floors, messages: deleted.map((message) => ({ ...message, by: 1 })) }, how.since * every);
       expect(read()).toEqual(expected);
       expect(history.segments.filter(({ after }) => after >= how.since * every).length).toBeLessThan(2);
@@ -310,6 +310,7 @@ test('erasing removes every byte of a message and its edits, and nothing else, f
         messages.filter((message) => left.has(message.index) && (isDeleted(message) || message.index <= floor)),
       ).toEqual([]);
     }),
-    { numRuns: 60 },
+    // In this example, the last message that retention deletes is the first event of a segment.
+    { numRuns: 60, examples: [[[54, 20, 1, 51, 19, 28].map((count): [number, number] => [count, 0]), 20, { messages: [], floor: 78, since: 5 }]] },
   );
 });
