@@ -61,10 +61,14 @@ export class Alert {
    */
   private possibilities: readonly Possibility[] = [FORGOTTEN];
 
-  constructor(readonly cardKey: string) {}
+  constructor(public cardKey: string) {}
 
   get owners(): readonly Owner[] {
     return this.possibilities.flatMap(({ owner }) => owner ?? []);
+  }
+
+  get isForgotten(): boolean {
+    return this.possibilities.every((one) => one === FORGOTTEN);
   }
 
   get mayBeUnowned(): boolean {

@@ -2,8 +2,9 @@
 
 import type { Command, Entry } from '../../../../src/chat/api/commands';
 import { Pushes } from '../../../../src/chat/features/notifications/push';
-import { Alerts } from '../../../../src/chat/state/alerts';
+import { AlertCards, Alerts, SUMMARY } from '../../../../src/chat/state/alerts';
 import { isSweepDue } from '../../../../src/chat/sweep';
+import { alertKey } from '../../../../src/chat/values/alerts';
 import { asPerson } from '../../../../src/chat/values/actor';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import { DAY_MS, FIRST_LIMITS, MINUTE_MS } from '../../../../src/chat/values/limits';
@@ -18,6 +19,7 @@ import { PagingModel } from './model';
 
 /** The log keeps this many of its latest lines for the message of a failure. */
 const SHOWN_LINES = 60;
+const SUMMARY_TITLE = 'Further alerts';
 
 /** A card as a client showed it at some time. */
 export interface Shown {
@@ -38,6 +40,7 @@ export class WatchedChat {
   private readonly floors = new Map<string, number>();
   private readonly lines: string[] = [];
   private now = 0;
+  private opened = 0;
 
   /** Creates a chat whose admin is Alice. */
   constructor() {
@@ -50,15 +53,15 @@ export class WatchedChat {
     this.enter('alice', 'admin');
   }
 
-  /** Opens a session. A guest or a webhook uses the code that is its nick. */
-  enter(nick: string, role: 'admin' | 'member' | 'guest' | 'webhook' | 'unwatched'): void {
+  /** Opens a session. A guest or a webhook uses a code. An `owner` is a member who only owns a webhook. */
+  enter(nick: string, role: 'admin' | 'member' | 'guest' | 'owner' | 'webhook' | 'unwatched', secret = nick): void {
     const { world } = this;
-    const session = role === 'admin' ? ALICE : id(0x1000 + this.sessions.size);
+    const session = role === 'admin' ? ALICE : id(0x1000 + this.opened++);
     this.sessions.set(nick, session);
-    if (role === 'admin' || role === 'member') world.open(session, nick);
-    else world.open(session, '', { code: code(nick) });
+    if (role === 'admin' || role === 'member' || role === 'owner') world.open(session, nick);
+    else world.open(session, '', { code: code(secret) });
     if (role === 'unwatched') this.unwatched.add(nick);
-    else if (role !== 'webhook') this.model.addPerson(nick, world.state.personNamed(nick)?.number ?? 0, role);
+    else if (role !== 'webhook' && role !== 'owner') this.model.addPerson(nick, world.state.personNamed(nick)?.number ?? 0, role);
   }
 
   /** The present name of a room. */
@@ -78,9 +81,9 @@ export class WatchedChat {
     const refusal = outcome ? outcome.refusal?.message : 'its session has ended';
     if (!this.unwatched.has(nick)) {
       this.note(`${nick}: ${JSON.stringify(command)}${refusal ? `, refused: ${refusal}` : ''}`);
-      model.onCommand(nick, command, refusal);
+      model.onCommand(nick, this.withCardKey(nick, command), refusal);
     }
-    this.observe(done);
+    this.observe(done, command.type === 'alert');
     if (!refusal && !this.unwatched.has(nick)) this.checkHealth();
     return !refusal;
   }
@@ -135,13 +138,15 @@ export class WatchedChat {
     this.observe(this.world.apply(...entries));
   }
 
-  private observe({ events }: Done): void {
+  private observe({ events }: Done, isReport = false): void {
     const { world, model } = this;
+    model.beforeEvents(events);
     for (const event of events.filter(({ nick }) => !this.unwatched.has(nick))) {
       const { kind, room, index, target, details = '{}' } = event;
       const { alert, cards, state, revision = alert?.revision } = JSON.parse(details);
       if (revision) this.note(`  ${room} ${target || index}: ${kind} ${cards?.[0].title ?? details} (${revision})`);
-      const isReplacement = kind === 'message' && alert && /^An alert whose card/.test(cards[0].title);
+      const title = kind === 'message' && alert ? cards[0].title : '';
+      const isReplacement = title.startsWith('An alert whose card') || (title === SUMMARY_TITLE && !isReport);
       model.onEvent(event, isReplacement ? this.keyOn(event) : undefined);
       if (!revision || !this.floors.has(room)) continue;
       // A client names the higher one of the revisions of a card and of its urgency.
@@ -185,6 +190,16 @@ export class WatchedChat {
   private checkHealth(): void {
     const rows = runQuery(this.world.state, keyFor(ALICE), 'channel-problems') ?? [];
     this.model.onHealth(rows.flatMap(({ text, isProblem }) => (isProblem ? text : [])));
+  }
+
+  /** Tells the model of a report whose alert is on the summary card, which a client would see from the query `alerts`. */
+  private withCardKey(nick: string, command: Command): Command {
+    if (command.type !== 'alert') return command;
+    const { state } = this.world;
+    const [author = 0, room = ''] = [state.personNamed(nick)?.number, state.roomNamed(String(command.room))?.key];
+    const alert = state.table(Alerts).get(alertKey(author, room, command.alerts[0]?.key ?? ''));
+    const isOnSummary = alert && state.table(AlertCards).ofMessage(alert)[0]?.cardKey === SUMMARY;
+    return isOnSummary ? { ...command, cardKey: SUMMARY_TITLE } : command;
   }
 
   /** Returns the key of an alert on a card, which a client would get from the query `alerts`. */

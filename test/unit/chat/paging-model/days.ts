@@ -13,10 +13,17 @@ type Pick = <Item>(items: readonly Item[]) => Item;
 
 const ROOMS = ['ops', 'vault'];
 const GROUPS = ['oncall', 'backup', 'chiefs'];
-/** Prometheus repeats its alerts, a script reports only changes, and a cron job never reports the end of an alert. */
-const MONITORS = { prometheus: 'ops', script: 'vault', cron: 'ops' } as const;
+/**
+ * Prometheus repeats its alerts, a script reports only changes, and a cron job never reports the end of an alert. `hobby` is a
+ * member's script that no admin has confirmed, so it stays out of the steps that would make it trusted or remove it.
+ */
+const MONITORS = { prometheus: 'ops', script: 'vault', cron: 'ops', hobby: 'ops' } as const;
 type Monitor = keyof typeof MONITORS;
-const WEBHOOKS = [...Object.keys(MONITORS), 'watchdog'];
+const TRUSTED = ['prometheus', 'script', 'cron', 'watchdog'];
+const WEBHOOKS = [...TRUSTED, 'hobby'];
+const OWNERS: Readonly<Record<string, string>> = { cron: 'mia', hobby: 'olaf' };
+/** After this many new cards in ten minutes, further alerts go to a summary card. */
+const STORM_CARDS = 50;
 /** The key of each alert, and the title of its card. The cards of the hosts make a rolling outage. */
 const ALERTS = [
   ...['db', 'build', 'cache'].map((key) => [key, 'Down'] as const),
@@ -31,6 +38,8 @@ class Team {
   /** The alerts that each monitor considers to be firing. */
   private readonly firing = new Map<Monitor, Map<string, Severity>>();
   private hired = 0;
+  private renewals = 0;
+  private storms = 0;
   isWatchdogAlive = true;
 
   constructor(
@@ -50,11 +59,14 @@ class Team {
     for (const [at, nick] of ['bob', 'carol', 'dave'].entries())
       this.admin({ type: 'set-group', group: GROUPS[at] as string, nicks: [nick] });
     this.admin({ type: 'set-group-fallback', group: 'oncall', fallback: 'backup', afterMinutes: 15 });
+    chat.enter('olaf', 'owner');
+    chat.send('olaf', { type: 'join', room: 'ops' });
     for (const [nick, room] of [...Object.entries(MONITORS), ['watchdog', 'ops'], ['builds', 'ops']] as const) {
-      chat.send(nick === 'cron' ? 'mia' : 'alice', { type: 'add-webhook', nick, room, renew: false, code: code(nick) });
+      chat.send(OWNERS[nick] ?? 'alice', { type: 'add-webhook', nick, room, renew: false, code: code(nick) });
       chat.enter(nick, nick === 'builds' ? 'unwatched' : 'webhook');
       if (nick !== 'builds') this.admin({ type: 'set-alert-group', nick, group: 'oncall', severity: 'error' });
     }
+    this.admin({ type: 'set-bot-budget', nick: 'hobby', own: false });
     if (heartbeatMinutes > 0) this.admin({ type: 'set-heartbeat', nick: 'watchdog', seconds: 60 * heartbeatMinutes });
   }
 
@@ -75,6 +87,23 @@ class Team {
     const nick = `new${++this.hired}`;
     this.chat.enter(nick, 'member');
     this.chat.send(nick, subscribing(nick, { form: 'web' }));
+  }
+
+  /** Gives a webhook a new URL. Its open alerts must go on paging during the minutes until its monitor has that. */
+  renew(nick: string, minutes: number): void {
+    const secret = `url${++this.renewals}`;
+    if (!this.admin({ type: 'add-webhook', nick, room: '', renew: true, code: code(secret) })) return;
+    this.chat.wait(minutes * MINUTE_MS, 30_000);
+    this.chat.enter(nick, 'webhook', secret);
+  }
+
+  /** Posts so many short-lived cards that the monitor's next alerts go to its summary card. */
+  storm(monitor: Monitor): void {
+    this.storms += 1;
+    for (let card = 0; card < STORM_CARDS; card += 1) {
+      const key = `noise ${this.storms} ${card}`;
+      for (const severity of ['info', undefined] as const) this.report(monitor, [key, key], severity);
+    }
   }
 
   /** Reports an alert as firing, or without a severity as resolved. */
@@ -120,7 +149,7 @@ class Team {
   }
 }
 
-const monitorOf = (pick: Pick) => pick<Monitor>(['prometheus', 'prometheus', 'prometheus', 'script', 'script', 'cron']);
+const monitorOf = (pick: Pick) => pick<Monitor>(['prometheus', 'prometheus', 'prometheus', 'script', 'script', 'cron', 'hobby']);
 const severityOf = (pick: Pick) => pick<Severity>(['critical', 'critical', 'error', 'error', 'warning']);
 const roomOf = ({ chat }: Team, pick: Pick) => chat.nameOf(pick(ROOMS));
 const isOn = (pick: Pick) => pick([true, false]);
@@ -162,6 +191,28 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       }
     },
   ],
+  storm: [
+    1,
+    (team, pick) => {
+      const monitor = pick<Monitor>(['prometheus', 'script']);
+      team.storm(monitor);
+      for (const _ of [1, 2]) team.report(monitor, pick(ALERTS), severityOf(pick));
+    },
+  ],
+  'exceed the hourly limit': [
+    1,
+    (team, pick) => {
+      for (const alert of ALERTS) {
+        team.report('hobby', alert, 'critical');
+        team.wait(pick([0.5, 3]));
+      }
+    },
+  ],
+  'send a test alert': [
+    3,
+    (team, pick) => team.chat.send(pick(team.people), { type: 'test-alert', nick: monitorOf(pick) }),
+  ],
+  'renew a URL': [2, (team, pick) => team.renew(pick(TRUSTED), pick([0, 7, 31]))],
   'stop or start the watchdog': [4, (team) => (team.isWatchdogAlive = !team.isWatchdogAlive)],
   'use up the budget': [
     1,
@@ -197,7 +248,7 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   'set whom a webhook pages': [
     2,
     (team, pick) =>
-      team.admin({ type: 'set-alert-group', nick: pick(WEBHOOKS), group: pick(GROUPS), severity: pick(SEVERITIES) }),
+      team.admin({ type: 'set-alert-group', nick: pick(TRUSTED), group: pick(GROUPS), severity: pick(SEVERITIES) }),
   ],
 
   'hand over': [
@@ -244,7 +295,7 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   'manage a room': [
     6,
     (team, pick) => {
-      const [room, who] = [roomOf(team, pick), pick([...team.people, pick(WEBHOOKS)])];
+      const [room, who] = [roomOf(team, pick), pick([...team.people, pick(TRUSTED)])];
       const command = pick<Command>([
         { type: 'kick', room, who, text: '' },
         { type: 'kick', room, who, text: '' },

@@ -18,6 +18,8 @@
  * | the same, in a private room without a reachable admin          | within 2 minutes from Synod, then every 30 minutes   |
  * | a heartbeat is overdue, or was resolved by hand while overdue  | as for a new alert, after its interval and a minute  |
  *
+ * An untrusted webhook has the same bounds while it is below its hourly limit, and for the free repetitions.
+ *
  * Its clock never goes back, and includes outages and forward steps of the wall clock. Each card's title is its key.
  */
 
@@ -49,6 +51,8 @@ export class PagingModel {
   private readonly nicks = new Map<number, string>();
   /** The webhook of each card, by room and index. */
   private readonly cards = new Map<object, Map<number, Webhook>>();
+  /** The card of whose page each card says that it is a part, by room and index. */
+  private readonly carriers = new Map<string, number | undefined>();
   /** The webhooks of which the health check says that they cannot report. */
   private blocked: readonly Webhook[] = [];
   private lastPageRevision = 0;
@@ -57,6 +61,10 @@ export class PagingModel {
   private readonly noticedAt = new Map<string, number>();
 
   constructor(private readonly fail: (what: string) => never) {}
+
+  private get trusted(): readonly Webhook[] {
+    return [...this.webhooks.values()].filter(({ isTrusted }) => isTrusted);
+  }
 
   addPerson(nick: string, number: number, role: Person['role']): void {
     this.nicks.set(number, nick);
@@ -72,6 +80,7 @@ export class PagingModel {
   /** An outage restarts the intervals of heartbeats, and so does a step of the clock, which looks like one. */
   onOutage(): void {
     for (const heartbeat of this.heartbeats.values()) heartbeat.since = this.clock.now;
+    for (const webhook of this.webhooks.values()) webhook.onOutage();
   }
 
   /** Call this whenever the chat runs its timed work, which ends snoozes. */
@@ -125,7 +134,7 @@ export class PagingModel {
   }
 
   private reachableOnCall(): readonly string[] {
-    return [...this.webhooks.values()].flatMap(({ nick, group, isReachable }) =>
+    return this.trusted.flatMap(({ nick, group, isReachable }) =>
       this.roster.onCall(group).flatMap((one) => (isReachable(one) ? `${one.nick} for ${nick}` : [])),
     );
   }
@@ -133,25 +142,27 @@ export class PagingModel {
   private checkRoomStaysOpen(command: Command): void {
     const archives = command.type === 'set-room-option' && command.option === 'archived' && command.on;
     const closed = archives || command.type === 'delete-room' ? this.roster.room(command.room) : undefined;
-    for (const { nick, group, room } of this.webhooks.values())
+    for (const { nick, group, room } of this.trusted)
       if (group && (room === closed || (command.type === 'kick' && command.who === nick)))
         this.fail(`"${command.type}" was accepted, and ends the pages of ${nick}`);
   }
 
   private checkRefusal(by: string, command: Command, refusal: string): void {
     const sender = this.webhooks.get(by);
-    if (sender?.group && !this.blocked.includes(sender))
+    if (sender?.group && sender.isTrusted && /silenced/.test(refusal)) this.fail(`${by} is refused (${refusal})`);
+    if (sender?.group && sender.isTrusted && !this.blocked.includes(sender))
       this.fail(`${by} is refused (${refusal}), and the health check does not say so`);
     if (command.type !== 'acknowledge-alerts') return;
     const webhook = this.webhookOf(command.room, command.index);
     const isAsked = webhook?.last.called.includes(by) && webhook.room.members.has(by);
-    if (isAsked && webhook?.mustPage.some(({ index }) => index === command.index))
+    const isOutdated = command.revision < (webhook?.revisions.get(command.index) ?? 0);
+    if (isAsked && !isOutdated && webhook?.mustPage.some(({ index }) => index === command.index))
       this.fail(`${by} was paged, but may not acknowledge (${refusal})`);
   }
 
   private applyToWebhook(by: string, command: Command): void {
     const { now } = this.clock;
-    if (command.type === 'add-webhook') {
+    if (command.type === 'add-webhook' && !command.renew) {
       const nick = String(command.nick);
       const fail = (what: string) => this.fail(`${nick}: ${what}`);
       this.webhooks.set(nick, new Webhook(nick, this.roster.room(command.room), this.roster, this.clock, fail));
@@ -159,6 +170,8 @@ export class PagingModel {
     const webhook = this.webhooks.get('nick' in command ? command.nick : by);
     if (!webhook) return;
     if (command.type === 'alert') this.applyReport(webhook, command);
+    if (command.type === 'test-alert') webhook.fireTest();
+    if (command.type === 'set-bot-budget') webhook.isTrusted = command.own;
     if (command.type === 'set-alert-group')
       Object.assign(webhook, { group: command.group ?? '', threshold: SEVERITIES.indexOf(command.severity) });
     if (command.type === 'set-alert-expiry') webhook.expiryMs = command.minutes * MINUTE_MS;
@@ -198,6 +211,12 @@ export class PagingModel {
 
   // ---- Notifications ----------------------------------------------------------------------------------------------
 
+  /** Call this before a round's events. A page at the hourly limit may leave cards out, and only their own events say which. */
+  beforeEvents(events: readonly ChatEvent[]): void {
+    for (const { kind, room, target, details = '{}' } of events)
+      if (kind === 'urgency') this.carriers.set(`${room} ${target}`, JSON.parse(details).carrier);
+  }
+
   /**
    * Call this for every event that clients get.
    * @param replaces for a card that replaces a deleted one: the key of one of its alerts
@@ -213,6 +232,7 @@ export class PagingModel {
       if (kind === 'message') this.onNewCard(webhook, cardKey, index, replaces !== undefined);
       if (isHeartbeat && status.state === 'firing' && replaces === undefined)
         webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
+      if (status.state === 'resolved') webhook.onResolved(target);
       webhook.onShown(target || index, status.revision ?? 0);
     });
   }
@@ -237,7 +257,7 @@ export class PagingModel {
       if (webhook && this.heartbeats.has(webhook) && webhook.mayPage.length > 0)
         webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
       webhook?.refresh();
-      if (webhook) webhook.onPage(index, nicks, more);
+      if (webhook) webhook.onPage(index, nicks, more, (card) => this.carriers.get(`${room} ${card}`));
       else this.onNotice(nicks);
     }
     webhook?.onShown(index, revision);
@@ -245,7 +265,7 @@ export class PagingModel {
 
   private onNotice(admins: readonly string[]): void {
     const mayBeStranded = (one: Webhook) => one.mayPage.length > 0 && !this.reachesSomebody(one, one.isSurelyReachable);
-    if (![...this.webhooks.values()].some(mayBeStranded)) this.fail('Synod pages the admins without a reason');
+    if (!this.trusted.some(mayBeStranded)) this.fail('Synod pages the admins without a reason');
     for (const nick of admins) this.noticedAt.set(nick, this.clock.now);
   }
 
@@ -253,7 +273,8 @@ export class PagingModel {
   onDeleted(room: string, isDeleted: (index: number) => boolean): void {
     for (const webhook of [...this.webhooks.values()].filter((one) => one.room === this.roster.room(room)))
       for (const [key, { index, isFiring, severity }] of webhook.alerts) {
-        if (!isDeleted(index) || (isFiring && webhook.group && severity >= webhook.threshold)) continue;
+        const isReplaced = isFiring && webhook.isTrusted && webhook.group && severity >= webhook.threshold;
+        if (!isDeleted(index) || isReplaced) continue;
         webhook.alerts.delete(key);
         this.restartHeartbeat(webhook);
       }
@@ -275,7 +296,7 @@ export class PagingModel {
 
   /** Checks the texts of the health check's problems. They must name each webhook that reaches nobody, and no other. */
   onHealth(problems: readonly string[]): void {
-    const paging = [...this.webhooks.values()].filter(({ group }) => group);
+    const paging = this.trusted.filter(({ group }) => group);
     const says = (start: string) => problems.some((text) => text.startsWith(start));
     this.blocked = paging.filter(({ nick }) => says(`${nick} cannot page`));
     for (const { nick, group, isReachable } of paging.filter((one) => !this.blocked.includes(one)))
@@ -328,7 +349,7 @@ export class PagingModel {
           webhook.last.unpushed.delete(nick);
       }
     }
-    const isStranded = webhooks.some((one) => one.isPaging && !this.reachesSomebody(one, one.isReachable));
+    const isStranded = this.trusted.some((one) => one.isPaging && !this.reachesSomebody(one, one.isReachable));
     const admins = roster.admins.filter(({ hasDevice, hasOptedOut }) => isStranded && hasDevice && !hasOptedOut);
     this.stranded = new Map(admins.map(({ nick }) => [nick, this.stranded.get(nick) ?? clock.now]));
   }

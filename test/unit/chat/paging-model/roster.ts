@@ -11,6 +11,7 @@ export interface Person {
   hasOptedOut: boolean;
   /** Whether a push to this person has failed. The chat may then count them as unreachable, or not. */
   isFailing: boolean;
+  readonly ignored: Set<string>;
 }
 
 export interface Room {
@@ -30,7 +31,7 @@ export class Roster {
   private readonly groups = new Map<string, Group>();
 
   add(nick: string, role: Person['role']): void {
-    this.people.set(nick, { nick, role, hasDevice: false, hasOptedOut: false, isFailing: false });
+    this.people.set(nick, { nick, role, hasDevice: false, hasOptedOut: false, isFailing: false, ignored: new Set() });
   }
 
   room(name: unknown): Room {
@@ -55,6 +56,7 @@ export class Roster {
       this.room(command.room).isPrivate = command.on;
     if (command.type === 'subscribe' || command.type === 'unsubscribe') sender.hasDevice = command.type === 'subscribe';
     if (command.type === 'allow-urgent') sender.hasOptedOut = !command.on;
+    if (command.type === 'ignore' && command.on) sender.ignored.add(String(command.nick));
     if (command.type === 'role' && named) named.role = command.role;
     if (command.type === 'make-guest' && named) named.role = 'guest';
     if (command.type === 'remove-person' || command.type === 'erase-person') this.people.delete(String(command.who));

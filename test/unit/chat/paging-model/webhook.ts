@@ -12,6 +12,10 @@ const FOLLOW_UP_MS = [5, 15, 30].map((minutes) => minutes * MINUTE_MS);
 const QUIET_MS = HOUR_MS + 30 * MINUTE_MS;
 /** A card may wait as a follow-up if this many owned cards have the same title apart from its numbers. */
 const SIMILAR_CARDS = 3;
+/** How many pages in an hour a member's untrusted webhook may send, apart from repetitions. */
+const HOURLY_LIMIT = 5;
+/** The key of a test alert. */
+const TEST = 'synod-test';
 
 /** A card's unanswered pages. `firstAt` is never later than in the chat. */
 interface Escalation {
@@ -33,16 +37,21 @@ export class Webhook {
   /** The group that it pages, or ''. */
   group = '';
   threshold = 0;
+  isTrusted = true;
   expiryMs = 4 * HOUR_MS;
   /** Its maintenance window. */
   window: Answer | undefined;
   readonly alerts = new Map<string, Alert>();
   /** The message index of the latest card with each key. */
   readonly indexes = new Map<string, number>();
+  /** The highest revision with which each card was shown, by its message index. */
+  readonly revisions = new Map<number, number>();
   /** Everybody whom it has ever paged or who has answered it. */
   readonly involved = new Set<string>();
   /** Its latest page, and the recipients whose devices have not had it yet. */
   last = { at: Number.NEGATIVE_INFINITY, index: 0, called: [] as readonly string[], unpushed: new Set<string>() };
+  /** The times of the pages that may have counted against the hourly limit, and of those that certainly have. */
+  private counted = { maybe: [] as number[], surely: [] as number[] };
   private followUps = { count: 0, lastAt: 0 };
   private readonly escalations = new Map<string, Escalation>();
   private readonly carried = new Map<number, ReadonlyMap<string, number>>();
@@ -72,7 +81,9 @@ export class Webhook {
     return [...this.alerts.values()];
   }
 
-  readonly isReachable = (person: Person) => this.roster.isReachable(person, this.room);
+  /** Only a trusted webhook adds people to a public room. */
+  readonly isReachable = (person: Person) =>
+    this.roster.isReachable(person, this.room) && (this.isTrusted || this.room.members.has(person.nick));
   readonly mayKnow = (nick: string) => this.roster.mayKnow(this.roster.people.get(nick) as Person, this.room);
   readonly isSurelyReachable = (person: Person) => this.isReachable(person) && !person.isFailing;
 
@@ -82,8 +93,21 @@ export class Webhook {
     const alert = this.alerts.get(key) ?? new Alert(cardKey);
     const wasPaging = this.mayPage.some((one) => one.cardKey === cardKey && one.mayAwaitRepetition);
     this.alerts.set(key, alert);
+    // In a storm, an alert may return on the summary card.
+    alert.cardKey = cardKey;
     alert.index = this.indexes.get(cardKey) ?? 0;
     if (alert.report(severity, this.expiryMs, this.clock, isCertain)) this.onNews(alert, wasPaging);
+  }
+
+  /** Each test pages, also if the last one has just ended. */
+  fireTest(): void {
+    if (!this.alerts.get(TEST)?.isFiring) this.alerts.delete(TEST);
+    this.report(TEST, `Test alert from ${this.nick}`, this.threshold);
+  }
+
+  /** The chat measures the hourly limit on a clock that may stand still in an outage, or when the wall clock is set. */
+  onOutage(): void {
+    this.counted.maybe = this.counted.maybe.map(() => this.clock.now);
   }
 
   /** Applies an acknowledgement or a snooze. An acknowledgement without a revision covers what the card has paged for. */
@@ -121,6 +145,7 @@ export class Webhook {
       );
       alert.isReleased = others.length === 0;
     }
+    for (const [key, alert] of this.alerts) if (alert.isForgotten) this.alerts.delete(key);
   }
 
   /** Starts, moves or ends the maintenance window. What fires at its end pages as if it were new. */
@@ -173,8 +198,17 @@ export class Webhook {
   /** Records that clients show a card with this revision. */
   onShown(index: number, revision: number): void {
     const key = `${index} ${revision}`;
+    this.revisions.set(index, Math.max(revision, this.revisions.get(index) ?? 0));
     if (!this.views.has(key))
       this.views.set(key, { step: this.clock.step, carried: this.carried.get(index) ?? new Map() });
+  }
+
+  /** Call this when a card is shown as resolved. A test alert ends by itself, but only once somebody owns it. */
+  onResolved(index: number): void {
+    const test = this.alerts.get(TEST);
+    if (!test?.isFiring || test.index !== index) return;
+    if (test.owners.length === 0) this.fail('its test alert has ended without an owner');
+    test.end(this.clock.now);
   }
 
   /** Lets a new card carry the pages of the deleted card that it replaces. */
@@ -185,18 +219,23 @@ export class Webhook {
   }
 
   /** Checks a page. It covers the alerts of its card, and all the others too if it counts `more`. */
-  onPage(index: number, called: readonly string[], more: number): void {
+  onPage(index: number, called: readonly string[], more: number, carrierOf: (card: number) => number | undefined): void {
     const { now, step } = this.clock;
     const { mayPage, mustPage } = this;
     const isElsewhere = (alert: Alert) => alert.index !== index;
     if (mayPage.every(isElsewhere)) this.fail(`card ${index} pages, but its alerts are owned, snoozed or resolved`);
-    if (more > mayPage.filter(isElsewhere).length || (more > 0 && more < mustPage.filter(isElsewhere).length))
+    // Beyond the hourly limit, a repetition leaves out the cards that have not paged yet.
+    const isPartial = more > 0 && more < mustPage.filter(isElsewhere).length;
+    if (more > mayPage.filter(isElsewhere).length || (isPartial && !this.mayBeAtLimit))
       this.fail(
         `the page of card ${index} counts ${more} more alerts instead of ${mustPage.filter(isElsewhere).length}`,
       );
+    if (more > 0 && this.alerts.get(TEST)?.index === index) this.fail('its test alert stands for real alerts');
     this.checkRecipients(called);
 
-    const covered = mayPage.filter((one) => more > 0 || !isElsewhere(one));
+    const isCounted = (one: Alert) => more > 0 && (!this.mayBeAtLimit || carrierOf(one.index) === index);
+    const covered = mayPage.filter((one) => !isElsewhere(one) || isCounted(one));
+    if (!this.isTrusted) this.count(covered);
     const followUp = covered.find((one) => one.mayFollowUp && one.wait?.pagedAt === undefined);
     if (followUp) this.followUps = { count: this.followUpsBefore(followUp.wait?.since ?? 0) + 1, lastAt: now };
     const carried = new Map(this.carried.get(index));
@@ -211,11 +250,38 @@ export class Webhook {
       if (alert.wait) alert.wait = { pagedAt: now, ...alert.wait, lastStep: step };
       Object.assign(alert, { mayFollowUp: false, isReleased: false });
     }
-    this.last = { at: now, index, called, unpushed: new Set(called) };
+    // Other urgent messages may displace an untrusted webhook's push.
+    this.last = { at: now, index, called, unpushed: new Set(this.isTrusted ? called : []) };
     for (const nick of called) {
       this.involved.add(nick);
       this.room.members.add(nick);
     }
+  }
+
+  /** Counts an untrusted webhook's page for these alerts. Only the repetitions in a card's first hour are free. */
+  private count(covered: readonly Alert[]): void {
+    const { now } = this.clock;
+    const { maybe, surely } = this.counted;
+    if (!covered.every(this.isSurelyFree)) maybe.push(now);
+    if (!covered.some((one) => one.mayAwaitRepetition)) surely.push(now);
+    if (surely.filter((at) => at > now - HOUR_MS).length > HOURLY_LIMIT) this.fail('it exceeds its hourly limit');
+  }
+
+  private readonly isSurelyFree = ({ wait, cardKey }: Alert): boolean => {
+    const { firstAt = 0, lastAt = 0 } = this.escalations.get(cardKey) ?? {};
+    return wait?.pagedAt !== undefined && lastAt - firstAt < HOUR_MS;
+  };
+
+  private get mayBeAtLimit(): boolean {
+    return this.counted.maybe.filter((at) => at > this.clock.now - HOUR_MS).length >= HOURLY_LIMIT;
+  }
+
+  /** Who is paged after `elapsedMs`. An untrusted webhook pages no admins, nobody outside its room, and nobody who ignores it. */
+  private recipients(elapsedMs: number, isReachable: (person: Person) => boolean): readonly Person[] {
+    const { roster, group, room } = this;
+    if (this.isTrusted) return roster.recipients(group, room, elapsedMs, isReachable);
+    const onCall = roster.onCall(group, elapsedMs, isReachable);
+    return onCall.filter(({ nick, ignored }) => room.members.has(nick) && !ignored.has(this.nick));
   }
 
   private checkRecipients(called: readonly string[]): void {
@@ -223,7 +289,7 @@ export class Webhook {
     const starts = this.mayPage.map(
       (one) => (one.mayAwaitRepetition && this.escalations.get(one.cardKey)?.firstAt) || now,
     );
-    const allowed = this.roster.recipients(this.group, this.room, now - Math.min(...starts), this.isSurelyReachable);
+    const allowed = this.recipients(now - Math.min(...starts), this.isSurelyReachable);
     const stranger = called.find((nick) => !allowed.some((one) => one.nick === nick));
     if (stranger) this.fail(`${stranger} is paged, but it is not their turn`);
     const leftOut = this.owed().find((nick) => !called.includes(nick));
@@ -236,7 +302,7 @@ export class Webhook {
   private owed(): readonly string[] {
     const { now } = this.clock;
     const start = Math.min(now, ...this.mustPage.map(({ wait }) => wait?.pagedAt ?? now));
-    const recipients = this.roster.recipients(this.group, this.room, now - start, this.isReachable);
+    const recipients = this.recipients(now - start, this.isReachable);
     return recipients.filter(this.isSurelyReachable).map(({ nick }) => nick);
   }
 
@@ -264,13 +330,16 @@ export class Webhook {
   missing(): readonly string[] {
     const { now } = this.clock;
     const { mustPage, last } = this;
-    const overdue = [...this.alerts].filter(([, one]) => mustPage.includes(one) && this.deadlineOf(one) <= now);
-    const untold = this.isPaging ? this.owed().filter((nick) => !last.called.includes(nick)) : [];
+    const unlimited = mustPage.filter((one) => !this.mayBeAtLimit || this.isSurelyFree(one));
+    const overdue = [...this.alerts].filter(([, one]) => unlimited.includes(one) && this.deadlineOf(one) <= now);
+    const test = this.alerts.get(TEST);
+    const untold = unlimited.some(({ wait }) => wait?.pagedAt !== undefined) ? this.owed().filter((nick) => !last.called.includes(nick)) : [];
     const isCurrent = mustPage.some(({ index, wait }) => index === last.index && wait?.pagedAt !== undefined);
     const unpushed = isCurrent ? [...last.unpushed] : [];
     return [
       ...overdue.map(([key]) => `a page for "${key}"`),
       ...untold.map((nick) => `a first page to ${nick}`),
+      ...(test?.isFiring && !test.mayBeUnowned ? ['the end of the test alert'] : []),
       ...unpushed.map((nick) => `a push to ${nick}`),
     ];
   }
