@@ -27,10 +27,10 @@ import { switchPagingRules } from './features/alerts/paging-of-0.5';
 import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
-import { eraseInviteeAddresses } from './features/notifications/mail-state';
-import { applyActive } from './features/notifications/push';
 import { watchCoverage } from './features/on-call/coverage';
 import { onPosted } from './features/on-call/urgent';
+import { eraseInviteeAddresses } from './features/outbox/mail-state';
+import { applyActive } from './features/outbox/web-push';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
 import { applyExpire } from './features/programs/locks';
 import { notify, withParent } from './notify';
@@ -384,6 +384,7 @@ const COVERAGE_COMMANDS: ReadonlySet<string> = new Set([
     'set-group',
     'set-group-fallback',
     'unsubscribe',
+    'remove-pager',
     'leave',
     'kick',
     'silence',

@@ -89,7 +89,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'protocol/wire': {
     lib: 'all',
     paxos: ['ballot', 'messages'],
-    chat: [...WHAT_IS_SAID, 'features/notifications/push', 'features/accounts/people'],
+    chat: [...WHAT_IS_SAID, 'features/outbox/contact-methods', 'features/outbox/queue', 'features/accounts/people'],
   },
   'store/search': { lib: 'all', chat: WHAT_IS_SAID, 'store/history': ['block'] },
   'protocol/transport': { lib: 'all' },
@@ -99,10 +99,16 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     'protocol/wire': ['limits'],
     paxos: ['options'],
-    chat: ['values/limits', 'values/access-rules', 'values/mail'],
+    chat: ['values/limits', 'values/access-rules', 'values/mail', 'values/pager-services'],
     'protocol/transport': 'types',
   },
-  'config/keys': { lib: 'all', config: 'all', 'protocol/wire': ['sealed-token'], 'protocol/transport': ['security'] },
+  'config/keys': {
+    lib: 'all',
+    config: 'all',
+    chat: ['values/pager-services'],
+    'protocol/wire': ['sealed-token'],
+    'protocol/transport': ['security'],
+  },
   'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
   balancer: {
     lib: 'all',
@@ -173,17 +179,26 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'gateway/webhooks': 'all',
     'gateway/api': ['events'],
   },
-  'gateway/push': {
+  'gateway/channels': {
     lib: 'all',
     client: ['session/', 'text/notifications'],
     chat: ['values/'],
-    'protocol/wire': ['pushes', 'proof'],
+    'protocol/wire': 'types',
     'gateway/net': ['client-addresses'],
+  },
+  'gateway/outbox': {
+    lib: 'all',
+    client: ['session/', 'text/'],
+    chat: ['values/', 'api/commands'],
+    'gateway/sessions': 'types',
+    'protocol/wire': ['outbox', 'outbox-of-0.5', 'proof'],
+    'gateway/channels': ['channel'],
   },
   'gateway/irc': {
     lib: 'all',
     ...GATEWAY_BASE,
-    'gateway/push': ['web-message'],
+    'gateway/channels': ['web-push/web-message'],
+    'gateway/outbox': 'types',
     client: ['session/chat-session', 'commands/devices', 'commands/input', 'text/'],
     'protocol/wire': 'types',
     chat: [...WHAT_IS_SAID, 'features/'],
@@ -275,7 +290,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     ...GATEWAY_BASE,
     'gateway/irc': 'all',
     'gateway/http': 'all',
-    'gateway/push': 'all',
+    'gateway/channels': 'all',
+    'gateway/outbox': 'all',
     'gateway/multiplexer': 'all',
     'gateway/sign-in': 'all',
     'gateway/slack': ['ids'],
@@ -329,10 +345,11 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'preact/hooks': ['web/'],
   '@noble/hashes/sha2.js': ['web/'],
   'prom-client': ['tools/monitor/endpoint.ts'],
-  nodemailer: ['gateway/push/smtp.ts'],
-  'web-push': ['gateway/push/deliver.ts'],
+  nodemailer: ['gateway/channels/mail/smtp.ts'],
+  'web-push': ['gateway/channels/web-push/push-service.ts'],
   ws: ['gateway/net/websockets.ts', 'client/library/transport.ts'],
   hono: ['gateway/routes.ts', 'gateway/http/', 'gateway/web/', 'gateway/api/', 'gateway/sign-in/', 'gateway/slack/'],
+  standardwebhooks: ['gateway/channels/pagers/webhook.ts'],
   'openid-client': ['gateway/sign-in/provider.ts'],
   '@hono/node-server': ['gateway/http/'],
   '@hono/node-server/utils/response': ['gateway/http/'],
@@ -395,6 +412,7 @@ function importsOf(node: ts.Node, found: Import[] = []): readonly Import[] {
 }
 
 function literal(node: ts.Node): string {
+  if (ts.isTemplateExpression(node)) return node.getText().slice(1, -1);
   return ts.isStringLiteralLike(node) ? node.text : node.getText();
 }
 

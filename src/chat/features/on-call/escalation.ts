@@ -32,7 +32,7 @@ import { NOTICE_SENDER } from '../../values/ids';
 import { HOUR_MS, MAX_PAGED } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import type { UrgencyDetails } from '../../values/urgency';
-import { pushUrgent } from '../notifications/push';
+import { queuePage } from '../outbox/queue';
 import { ignores } from '../settings/settings';
 import {
   gapOf,
@@ -114,6 +114,37 @@ function audienceOf(state: ChatState, cards: readonly PagingCard[], elapsedMs: n
   const fallbacks = [own, ...others].flatMap((chain) => dueIn(chain).slice(1));
   const leavesOutAdmins = !inTheirPlace.some(isReached) && inTheirPlace.some(({ obstacle }) => obstacle === 'outside');
   return { people: inTurns(lists), levels, fallbacks, isTrusted, needsAdmins, leavesOutAdmins };
+}
+
+/** The capacity in which a person is paged. `stand-in` is an admin in place of a group, and `earlier` somebody who has since left it. */
+export interface PagedAs {
+  readonly role: 'named' | 'member' | 'fallback' | 'admin' | 'stand-in' | 'earlier';
+  readonly group?: string | undefined;
+  /** The time since the first page that nobody has answered. */
+  readonly unansweredMs: number;
+}
+
+/** Finds why an alert's card or an urgent message pages a person at a wall time; undefined if it pages nobody. */
+export function whyPaged(state: ChatState, { number }: Person, message: MessageId, time: number): PagedAs | undefined {
+  const [card] = state.table(PagingCards).ofMessage(message);
+  const cards = card ? state.table(PagingCards).find('unowned', escalationKey(card)) : [];
+  if (card && cards.length > 0) {
+    const now = toPagingTime(state, time);
+    const unansweredMs = now - escalationStart(cards, now);
+    const { levels, fallbacks, needsAdmins } = audienceOf(state, cards, unansweredMs);
+    const level = levels.find(({ recipients }) => recipients.some(({ person }) => person.number === number));
+    if (level)
+      return { role: fallbacks.includes(level) ? 'fallback' : 'member', group: level.group.name, unansweredMs };
+    if (card.mentioned?.people.includes(number)) return { role: 'named', unansweredMs };
+    return { role: isConversation(card.room) ? 'admin' : needsAdmins ? 'stand-in' : 'earlier', unansweredMs };
+  }
+  const [row] = state.table(UrgentMessages).ofMessage(message);
+  if (!row) return undefined;
+  const unansweredMs = time - row.postedAt;
+  if (row.people.includes(number)) return { role: 'named', unansweredMs };
+  const found = row.groups.find(({ group }) => groupNumbered(state, group)?.members.includes(number));
+  const role = !found ? 'earlier' : found.via === 'fallback' ? 'fallback' : 'member';
+  return { role, group: found && groupNumbered(state, found.group)?.name, unansweredMs };
 }
 
 /** Whether an admin's copy of one of Synod's own alerts need not page, because another copy pages the admins' chosen group. */
@@ -219,7 +250,7 @@ function sendPage(application: Application, { carrier, cards, history }: Page, f
     state.table(PagingCards).put({ ...card, paged, shown: card === carrier ? '' : card.shown });
   }
   const { position } = setPaging(application, carrier, recipients);
-  for (const { key } of people) pushUrgent(state, key, { room, index, position, time });
+  for (const { key } of people) queuePage(state, key, { room, index, position, time });
   work.chargeRecipients(sender?.key ?? '', people.length);
 }
 
