@@ -8,8 +8,8 @@ import { alert, HOOK, pass, urgencies } from '../chat/monitor';
 import { CAROL, DAVE, GUEST, OUTSIDER, post, setFallback, setGroup } from '../chat/on-call';
 import { formattedQuery, runQuery } from '../chat/queries';
 import { endpointOf } from '../chat/subscribing';
-import { ALICE, BOB, code, type World } from '../chat/world';
-import { answerTo, must, noticesTo, roomOption, route, staffed } from './staffed';
+import { ALICE, BOB, code, id, type World } from '../chat/world';
+import { answerTo, must, noticesTo, pages, roomOption, route, staffed } from './staffed';
 
 const unsubscribe = (session: string): Command => ({ type: 'unsubscribe', endpoint: endpointOf(session) });
 const coverageFor = ({ state }: World, session: string, args = {}) =>
@@ -194,4 +194,17 @@ describe('a test alert', () => {
     must(world, DAVE, { type: 'silence', room: 'ops', who: 'carol', on: true });
     for (const session of [OUTSIDER, CAROL, GUEST]) expect(answerTo(world, session, TEST)).not.toBe('ok');
   });
+});
+
+test("when two webhooks reach somebody again, Synod's alerts about them end without another page to the admins", () => {
+  const world = staffed();
+  must(world, DAVE, roomOption('invite-only'));
+  must(world, DAVE, { type: 'add-webhook', nick: 'second', room: 'ops', renew: false, code: code('second') });
+  world.open(id(0x400d), '', { code: code('second') });
+  must(world, ALICE, route('oncall', 'second'), setGroup('oncall'));
+  for (const session of [HOOK, id(0x400d)])
+    must(world, session, { ...alert({ key: 'db', severity: 'critical' }), room: '' });
+  expect(pages(world, pass(world, 6 * MINUTE_MS))).toContain('alice');
+  must(world, ALICE, setGroup('oncall', 'bob'));
+  expect(pages(world, pass(world, MINUTE_MS))).toEqual(['bob', 'bob']);
 });

@@ -13,6 +13,8 @@ import { withoutCommand } from '../../values/ids';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { shorten } from '../../values/text';
 import { openEscalations, unreachableCards } from '../on-call/escalation';
+import { onEnded } from '../on-call/ownership';
+import { reviewAlerts } from '../on-call/responses';
 import { applyReport } from './reports';
 
 /**
@@ -78,7 +80,16 @@ export function unreachableChanges(state: ChatState, now: Now) {
 
 export function alertAboutUnreachable(application: Application): void {
   const { state } = application;
-  for (const change of unreachableChanges(state, application)) {
+  const changes = unreachableChanges(state, application);
+  // End their pages all at once. Otherwise resolving the card that carries a page would make the next of them page in its place.
+  const resolved = new Set(changes.flatMap((one) => (one.state === 'resolved' ? one.key : [])));
+  const ended = state
+    .table(TrackedAlerts)
+    .find('author', 0)
+    .filter(({ key }) => resolved.has(key));
+  for (const alert of ended) onEnded(application, alert);
+  reviewAlerts(application, ended);
+  for (const change of changes) {
     const author = Number(change.key.split(' ')[1]);
     const sender = senderName(state, author);
     const text = `Nobody who is on call for it can be reached. Enter /webhook alerts ${sender} to see why, and join its room.`;
