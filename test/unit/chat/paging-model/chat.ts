@@ -1,11 +1,11 @@
 /** Runs a chat under the eyes of the paging model. It acts as the leader, which sweeps, and as the gateway, which pushes. */
 
 import type { Command, Entry } from '../../../../src/chat/api/commands';
-import { AlertCards, Alerts, SUMMARY } from '../../../../src/chat/state/alerts';
 import { Contacts } from '../../../../src/chat/features/outbox/contact-methods';
+import { AlertCards, Alerts, SUMMARY } from '../../../../src/chat/state/alerts';
 import { isSweepDue } from '../../../../src/chat/sweep';
-import { alertKey } from '../../../../src/chat/values/alerts';
 import { asPerson } from '../../../../src/chat/values/actor';
+import { alertKey } from '../../../../src/chat/values/alerts';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import { DAY_MS, FIRST_LIMITS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { resolveTexts } from '../../../../src/server/clients/resolve';
@@ -61,7 +61,8 @@ export class WatchedChat {
     if (role === 'admin' || role === 'member' || role === 'owner') world.open(session, nick);
     else world.open(session, '', { code: code(secret) });
     if (role === 'unwatched') this.unwatched.add(nick);
-    else if (role !== 'webhook' && role !== 'owner') this.model.addPerson(nick, world.state.personNamed(nick)?.number ?? 0, role);
+    else if (role !== 'webhook' && role !== 'owner')
+      this.model.addPerson(nick, world.state.personNamed(nick)?.number ?? 0, role);
   }
 
   /** The present name of a room. */

@@ -149,7 +149,8 @@ class Team {
   }
 }
 
-const monitorOf = (pick: Pick) => pick<Monitor>(['prometheus', 'prometheus', 'prometheus', 'script', 'script', 'cron', 'hobby']);
+const monitorOf = (pick: Pick) =>
+  pick<Monitor>(['prometheus', 'prometheus', 'prometheus', 'script', 'script', 'cron', 'hobby']);
 const severityOf = (pick: Pick) => pick<Severity>(['critical', 'critical', 'error', 'error', 'warning']);
 const roomOf = ({ chat }: Team, pick: Pick) => chat.nameOf(pick(ROOMS));
 const isOn = (pick: Pick) => pick([true, false]);

@@ -51,8 +51,8 @@ export class PagingModel {
   private readonly nicks = new Map<number, string>();
   /** The webhook of each card, by room and index. */
   private readonly cards = new Map<object, Map<number, Webhook>>();
-  /** The card of whose page each card says that it is a part, by room and index. */
-  private readonly carriers = new Map<string, number | undefined>();
+  /** The cards of whose pages each card says that it is a part, before and in this round, by room and index. */
+  private readonly carriers = new Map<string, readonly (number | undefined)[]>();
   /** The webhooks of which the health check says that they cannot report. */
   private blocked: readonly Webhook[] = [];
   private lastPageRevision = 0;
@@ -213,8 +213,11 @@ export class PagingModel {
 
   /** Call this before a round's events. A page at the hourly limit may leave cards out, and only their own events say which. */
   beforeEvents(events: readonly ChatEvent[]): void {
-    for (const { kind, room, target, details = '{}' } of events)
-      if (kind === 'urgency') this.carriers.set(`${room} ${target}`, JSON.parse(details).carrier);
+    for (const [card, carriers] of this.carriers) if (carriers.length > 1) this.carriers.set(card, carriers.slice(-1));
+    for (const { room, target, details = '{}' } of events.filter(({ kind }) => kind === 'urgency')) {
+      const card = `${room} ${target}`;
+      this.carriers.set(card, [...(this.carriers.get(card) ?? []), JSON.parse(details).carrier]);
+    }
   }
 
   /**
@@ -257,7 +260,8 @@ export class PagingModel {
       if (webhook && this.heartbeats.has(webhook) && webhook.mayPage.length > 0)
         webhook.report(HEARTBEAT, HEARTBEAT, CRITICAL);
       webhook?.refresh();
-      if (webhook) webhook.onPage(index, nicks, more, (card) => this.carriers.get(`${room} ${card}`));
+      if (webhook)
+        webhook.onPage(index, nicks, more, (card) => !!this.carriers.get(`${room} ${card}`)?.includes(index));
       else this.onNotice(nicks);
     }
     webhook?.onShown(index, revision);

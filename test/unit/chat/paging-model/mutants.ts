@@ -5,11 +5,11 @@ import type { Mutant } from '../../../faults/simulator/mutants';
 const ON_CALL = 'src/chat/features/on-call';
 
 export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
-  fault('an-alert-that-joins-an-acknowledged-card-never-pages', 1, `${ON_CALL}/ownership.ts`, {
+  fault('an-alert-that-joins-an-acknowledged-card-never-pages', 2, `${ON_CALL}/ownership.ts`, {
     from: 'const unowned = counts.reduce(',
     to: 'const unowned = before?.owner && !wasWaiting ? 0 : counts.reduce(',
   }),
-  fault('an-acknowledgement-cancels-held-pages', 2, `${ON_CALL}/responses.ts`, {
+  fault('an-acknowledgement-cancels-held-pages', 8, `${ON_CALL}/responses.ts`, {
     from: '  const unowned = alerts.filter(({ owner }) => !owner);',
     to: `  const held = sameSender.flatMap((one) => (one.paged ? [] : alertsShown(state, one, state.position)));
          const unowned = [...alerts, ...held].filter(({ owner }) => !owner);`,
@@ -27,23 +27,23 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     to: `const isStale = ({ paged }: PagingCard) => paged && now - paged.lastAt > HOUR_MS;
          const cards = unowned.map((card) => (isStale(card) ? { ...card, paged: undefined } : card))`,
   }),
-  fault('a-warning-keeps-a-resolved-alert-paging', 41, `${ON_CALL}/ownership.ts`, {
+  fault('a-warning-keeps-a-resolved-alert-paging', 5, `${ON_CALL}/ownership.ts`, {
     from: 'const severities = pagingSeverities(state, author, mentioned ?? earlier);',
     to: 'const severities = wasWaiting ? SEVERITIES : pagingSeverities(state, author, mentioned ?? earlier);',
   }),
-  fault('somebody-outside-the-room-is-not-paged', 2, `${ON_CALL}/coverage.ts`, {
+  fault('somebody-outside-the-room-is-not-paged', 1, `${ON_CALL}/coverage.ts`, {
     from: '!person.rooms.has(room.key) && !mayBeAdded',
     to: '!person.rooms.has(room.key)',
   }),
-  fault('the-fallback-waits-for-somebody-without-a-device', 40, `${ON_CALL}/coverage.ts`, {
+  fault('the-fallback-waits-for-somebody-without-a-device', 5, `${ON_CALL}/coverage.ts`, {
     from: 'if (reachesSomebody(level)) afterMs',
     to: 'if (level.recipients.some(isPaged)) afterMs',
   }),
-  fault('the-room-of-a-heartbeat-can-be-archived', 2, 'src/chat/rules/paging-rights.ts', {
+  fault('the-room-of-a-heartbeat-can-be-archived', 8, 'src/chat/rules/paging-rights.ts', {
     from: "if (option === 'archived') return refuseClosingRoom(state, room);",
     to: '',
   }),
-  fault('another-webhook-uses-up-the-pages', 6, `${ON_CALL}/escalation.ts`, {
+  fault('another-webhook-uses-up-the-pages', 5, `${ON_CALL}/escalation.ts`, {
     from: '!audience.isTrusted && isAtHourlyLimit(state, first.author, monotonicTime)',
     to: "!hasAllowance(state, state.personNumbered(first.author)?.inviter ?? '', monotonicTime, 1)",
   }),
@@ -51,7 +51,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: "if (person.role === 'guest') return refuse('guest-not-paged');",
     to: '',
   }),
-  fault('a-heartbeat-that-is-resolved-by-hand-stays-resolved', 16, 'src/chat/features/alerts/heartbeats.ts', {
+  fault('a-heartbeat-that-is-resolved-by-hand-stays-resolved', 2, 'src/chat/features/alerts/heartbeats.ts', {
     from: '|| hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);',
     to: '|| hasLostAlert(state, row);',
   }),

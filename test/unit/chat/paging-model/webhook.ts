@@ -52,6 +52,8 @@ export class Webhook {
   last = { at: Number.NEGATIVE_INFINITY, index: 0, called: [] as readonly string[], unpushed: new Set<string>() };
   /** The times of the pages that may have counted against the hourly limit, and of those that certainly have. */
   private counted = { maybe: [] as number[], surely: [] as number[] };
+  /** Whether the test alert has had an owner. The sweep that ends it may also be the one in which that owner's time is over. */
+  private wasTestOwned = false;
   private followUps = { count: 0, lastAt: 0 };
   private readonly escalations = new Map<string, Escalation>();
   private readonly carried = new Map<number, ReadonlyMap<string, number>>();
@@ -102,6 +104,7 @@ export class Webhook {
   /** Each test pages, also if the last one has just ended. */
   fireTest(): void {
     if (!this.alerts.get(TEST)?.isFiring) this.alerts.delete(TEST);
+    this.wasTestOwned = false;
     this.report(TEST, `Test alert from ${this.nick}`, this.threshold);
   }
 
@@ -123,7 +126,8 @@ export class Webhook {
       const { lastStep: pagedStep = 0, carrier } = this.escalations.get(cardKey) ?? {};
       const wasCounted = isFiring && carrier === index && wait?.lastStep === pagedStep && pagedStep <= view.step;
       if (alert.index !== index && carriedAt === undefined) continue;
-      if (alert.index !== index) alert.take(by, carriedAt ?? 0, wasCounted && !mayBeLate);
+      // At the hourly limit, a card may still name its carrier although the carrier's last pages have left it out.
+      if (alert.index !== index) alert.take(by, carriedAt ?? 0, wasCounted && !mayBeLate && this.isTrusted);
       else if (revision !== undefined) alert.take(by, view.step, true);
       else alert.take(by, mayBeLate ? pagedStep : view.step, wasCounted);
       // An answer starts the wait of the card's other alerts anew.
@@ -165,6 +169,7 @@ export class Webhook {
   /** Starts the waits of the alerts that need a page, and notes why they may take longer. Call it after every input. */
   refresh(): void {
     const { mayPage, mustPage } = this;
+    if (this.alerts.get(TEST)?.owners.length) this.wasTestOwned = true;
     for (const alert of this.all) {
       if (mustPage.includes(alert)) alert.wait ??= { since: this.clock.now };
       else if (alert.isFiring) alert.wait = undefined;
@@ -207,7 +212,7 @@ export class Webhook {
   onResolved(index: number): void {
     const test = this.alerts.get(TEST);
     if (!test?.isFiring || test.index !== index) return;
-    if (test.owners.length === 0) this.fail('its test alert has ended without an owner');
+    if (!this.wasTestOwned) this.fail('its test alert has ended without an owner');
     test.end(this.clock.now);
   }
 
@@ -219,7 +224,7 @@ export class Webhook {
   }
 
   /** Checks a page. It covers the alerts of its card, and all the others too if it counts `more`. */
-  onPage(index: number, called: readonly string[], more: number, carrierOf: (card: number) => number | undefined): void {
+  onPage(index: number, called: readonly string[], more: number, carries: (card: number) => boolean): void {
     const { now, step } = this.clock;
     const { mayPage, mustPage } = this;
     const isElsewhere = (alert: Alert) => alert.index !== index;
@@ -233,7 +238,7 @@ export class Webhook {
     if (more > 0 && this.alerts.get(TEST)?.index === index) this.fail('its test alert stands for real alerts');
     this.checkRecipients(called);
 
-    const isCounted = (one: Alert) => more > 0 && (!this.mayBeAtLimit || carrierOf(one.index) === index);
+    const isCounted = (one: Alert) => more > 0 && (!this.mayBeAtLimit || carries(one.index));
     const covered = mayPage.filter((one) => !isElsewhere(one) || isCounted(one));
     if (!this.isTrusted) this.count(covered);
     const followUp = covered.find((one) => one.mayFollowUp && one.wait?.pagedAt === undefined);
@@ -333,7 +338,9 @@ export class Webhook {
     const unlimited = mustPage.filter((one) => !this.mayBeAtLimit || this.isSurelyFree(one));
     const overdue = [...this.alerts].filter(([, one]) => unlimited.includes(one) && this.deadlineOf(one) <= now);
     const test = this.alerts.get(TEST);
-    const untold = unlimited.some(({ wait }) => wait?.pagedAt !== undefined) ? this.owed().filter((nick) => !last.called.includes(nick)) : [];
+    const untold = unlimited.some(({ wait }) => wait?.pagedAt !== undefined)
+      ? this.owed().filter((nick) => !last.called.includes(nick))
+      : [];
     const isCurrent = mustPage.some(({ index, wait }) => index === last.index && wait?.pagedAt !== undefined);
     const unpushed = isCurrent ? [...last.unpushed] : [];
     return [

@@ -311,6 +311,15 @@ test('erasing removes every byte of a message and its edits, and nothing else, f
       ).toEqual([]);
     }),
     // In this example, the last message that retention deletes is the first event of a segment.
-    { numRuns: 60, examples: [[[54, 20, 1, 51, 19, 28].map((count): [number, number] => [count, 0]), 20, { messages: [], floor: 78, since: 5 }]] },
+    {
+      numRuns: 60,
+      examples: [
+        [
+          [54, 20, 1, 51, 19, 28].map((count): [number, number] => [count, 0]),
+          20,
+          { messages: [], floor: 78, since: 5 },
+        ],
+      ],
+    },
   );
 });
