@@ -16,7 +16,7 @@ testWith(
     const events = await ntfy.subscribe('bob');
     const { send, check } = await openPager('ntfy', ntfy.url, () => NTFY_TOKEN);
     expect(await check?.()).toBe('');
-    for (const one of [pageTo('bob'), pageTo('bob', { stepId: 'p1-1' }), dismissalTo('bob')]) {
+    for (const one of [pageTo('bob'), pageTo('bob', { stepId: 'p1-1' }), dismissalTo('bob', { stepId: 'p1-1-over' })]) {
       const before = events.length;
       expect(await send(one)).toMatchObject({ result: 'accepted' });
       await until('an event', () => events.length > before);

@@ -1,7 +1,7 @@
 /** A pager's channel on a clock that the test moves, and notifications for it. */
 import { PAGER_SERVICES, type PagerService } from '../../src/chat/values/pager-services';
+import type { Notification, PageContent } from '../../src/gateway/channels/channel';
 import { loadPager } from '../../src/gateway/channels/load-pager';
-import type { Notification, PageContent } from '../../src/gateway/channels/pager';
 import { systemClock, systemTimers } from '../../src/lib/machine';
 
 export const PAGE: PageContent = {
@@ -13,11 +13,12 @@ export const PAGE: PageContent = {
 };
 
 export function pageTo(address: string, more: Partial<Notification> = {}): Notification {
-  return { kind: 'page', nick: 'bob', address, pageId: 'p1', stepId: 'p1-0', page: PAGE, ...more };
+  const unused = { channel: 'ntfy', id: 1, person: 1, messages: [], sent: [], ended: [] } as const;
+  return { ...unused, kind: 'page', nick: 'bob', address, pageId: 'p1', stepId: 'p1-0', page: PAGE, ...more };
 }
 
 export function dismissalTo(address: string, more: Partial<Notification> = {}): Notification {
-  return pageTo(address, { kind: 'dismissal', stepId: 'p1-end', page: undefined, ...more });
+  return pageTo(address, { kind: 'dismissal', stepId: 'p1-0-over', page: undefined, ...more });
 }
 
 export class TestTime {

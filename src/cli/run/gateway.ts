@@ -1,5 +1,7 @@
 /** `synod gateway`: serves IRC clients, browsers and HTTP clients. It is a single process without durable state. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkPagerSecrets } from '../../config/keys/channel-secrets';
 import { listenForIrc } from '../../gateway/irc/sockets';
 import { isLoopback } from '../../gateway/net/client-addresses';
 import { Connections } from '../../gateway/net/connections';
@@ -54,6 +56,7 @@ export async function gateway(flags: GatewayFlags): Promise<number> {
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
+  if (target.config) checkPagerSecrets(target.config);
   return untilSignal(startGateway(flags, target), target.limits.process);
 }
 

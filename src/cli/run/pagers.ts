@@ -2,8 +2,8 @@
 import { PAGER_SERVICES } from '../../chat/values/pager-services';
 import { readPagerSecret } from '../../config/keys/channel-secrets';
 import type { ClusterConfig, PagerConfig } from '../../config/schema';
+import type { Channel } from '../../gateway/channels/channel';
 import { loadPager } from '../../gateway/channels/load-pager';
-import type { Channel } from '../../gateway/channels/pager';
 import { thisMachine } from '../../lib/machine';
 
 export function pagerOf(config: ClusterConfig, { service, url }: PagerConfig): Promise<Channel> {

@@ -20,7 +20,7 @@ export interface PageContent {
 export interface Notification extends Omit<DueNotification, 'page'> {
   /** The same for all repetitions of a page to one contact method, and for its dismissal. It has letters, digits and dashes. */
   readonly pageId: string;
-  /** The same only for the attempts at one repetition or dismissal. */
+  /** The same only for the attempts at one repetition or dismissal. A dismissal has that of the last repetition, and `-over`. */
   readonly stepId: string;
   /** Set for a page, and for the test of a pager. */
   readonly page?: PageContent | undefined;

@@ -5,7 +5,7 @@
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
 import type { PagerService } from '../../chat/values/pager-services';
 import { clipped } from '../../chat/values/text';
-import type { Channel } from './pager';
+import type { Channel } from './channel';
 import type { PagerOptions } from './pager-client';
 
 interface PagerModule {

@@ -7,7 +7,7 @@
  */
 import { clipped, shorten, utf8Length } from '../../../chat/values/text';
 import { setBounded } from '../../../lib/bounded-map';
-import type { Channel, Notification, Outcome, PageContent } from '../pager';
+import type { Channel, Notification, Outcome, PageContent } from '../channel';
 import { type Answer, isSuccess, PagerClient, type PagerOptions, type Request } from '../pager-client';
 
 const HIGHEST_PRIORITY = 5;
@@ -45,14 +45,18 @@ export function createChannel(options: PagerOptions): Channel {
   }
 
   async function send({ address, pageId, stepId, page }: Notification, signal: AbortSignal): Promise<Outcome> {
-    const previous = shown.get(pageId);
-    if (!page) return previous ? clear(address, previous, signal) : { result: 'skipped', detail: '' };
-    const answer = await request({ method: 'POST', path: '/', body: messageOf(address, stepId, page) }, signal);
-    if (!isSuccess(answer)) return outcomeOf(answer, address);
-    setBounded(shown, pageId, stepId, MAX_REMEMBERED_PAGES);
-    // The page was accepted even if its predecessor stays on the phone.
-    if (previous && previous !== stepId) await clear(address, previous, signal).catch(() => {});
-    return outcomeOf(answer, address);
+    // A dismissal names the page's last repetition, so that it also clears what another gateway has sent.
+    const sequenceId = stepId.replace(/-over$/, '');
+    const body = page && messageOf(address, sequenceId, page);
+    const outcome = body
+      ? outcomeOf(await request({ method: 'POST', path: '/', body }, signal), address)
+      : await clear(address, sequenceId, signal);
+    if (outcome.result !== 'accepted') return outcome;
+    const previous = shown.get(pageId) ?? sequenceId;
+    setBounded(shown, pageId, sequenceId, MAX_REMEMBERED_PAGES);
+    // The notification was accepted even if its predecessor stays on the phone.
+    if (previous !== sequenceId) await clear(address, previous, signal).catch(() => {});
+    return outcome;
   }
 
   /** Reads the account, which tests the token and shows the daily quota, but does not count against it. */

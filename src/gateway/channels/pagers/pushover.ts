@@ -8,7 +8,7 @@
 import { MINUTE_MS } from '../../../chat/values/limits';
 import { clipped } from '../../../chat/values/text';
 import { setBounded } from '../../../lib/bounded-map';
-import type { Channel, Notification, Outcome, PageContent } from '../pager';
+import type { Channel, Notification, Outcome, PageContent } from '../channel';
 import { type Answer, isSuccess, PagerClient, type PagerOptions } from '../pager-client';
 
 const EMERGENCY_PRIORITY = 2;

@@ -5,7 +5,7 @@
 import { Webhook } from 'standardwebhooks';
 import { attempt } from '../../../lib/attempt';
 import { toDate } from '../../../lib/format';
-import type { Channel, Notification, Outcome } from '../pager';
+import type { Channel, Notification, Outcome } from '../channel';
 import { isSuccess, PagerClient, type PagerOptions } from '../pager-client';
 
 /** The statuses with which the receiver refuses one address or page. */
