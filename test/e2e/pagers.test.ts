@@ -33,7 +33,7 @@ async function createChat(settings: ClusterSettings, services: { [Name in keyof 
   const originOf = (host: number) => `http://127.0.0.1:${ports + host - 1}`;
   const pagers = Object.fromEntries(Object.entries(services).map(([name, { url }]) => [name, { url }]));
   cluster.configure((config) =>
-    Object.assign(config, { url: originOf(1), pagers, people: { ...config.people, firstAdmin: personKey(1) } }),
+    Object.assign(config, { pagers, people: { ...config.people, firstAdmin: personKey(1) } }),
   );
   for (const name of Object.keys(services)) writeSecret(cluster, name as keyof typeof SECRETS);
   const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
@@ -41,6 +41,8 @@ async function createChat(settings: ClusterSettings, services: { [Name in keyof 
 
   /** The gateway that is started first sends all channels, because its offers are the oldest. */
   async function startGateway(host: number): Promise<void> {
+    // With a URL of its own for host 1, a page's link shows whether that host has sent it.
+    cluster.configure((config) => Object.assign(config, { url: originOf(Math.min(host, 2)) }));
     const { balancers } = loadConfig(cluster.config);
     const { clients } = balancers[host - 1] ?? balancers[0];
     const own = ['--web-port', String(ports + host - 1), '--port', String(ports + host + 2), '--connect', clients];
@@ -82,7 +84,6 @@ testWith(
     const ntfy = await startNtfy();
     const events = await ntfy.subscribe('ann');
     const { cluster, originOf, ...chat } = await createChat({ balancers: HOSTS.length }, { ntfy });
-    // Host 1 must send, so that the links name the host that dies.
     const clocks = HOSTS.map((host) => cluster.fastClock(host));
     const skipRepetitions = (count: number) => {
       for (const setAhead of clocks) setAhead(count * URGENT_REPEAT_MS);
@@ -117,6 +118,7 @@ testWith(
     const [page] = ringsFor('DiskFull');
     expect(page).toMatchObject({ priority: 5, message: expect.stringContaining('You are in @oncall') });
     expect(page?.actions).toContainEqual(expect.objectContaining({ action: 'view', url: annotations.runbook_url }));
+    expect(buttonOf(page)).toContain(originOf(1));
     // A failover may send one repetition twice, under the same ID.
     const steps = () => [...new Set(ringsFor('DiskFull').map((one) => one.sequence_id))];
     skipRepetitions(1);
@@ -138,7 +140,7 @@ testWith(
     const later = await ntfy.subscribe('later');
     await until('the later test page', () => later.length > 0);
     expect(steps()).toHaveLength(2);
-    expect(await chat.ann.query('alert-cards', { room: 'lobby' })).toMatchObject([{ acknowledgedBy: 'ann' }]);
+    expect(await chat.ann.query('alert-cards', { room: 'lobby' })).toMatchObject([{ calling: false }]);
   },
 );
 
@@ -198,15 +200,13 @@ test("Pushover and the webhook page while ntfy hangs, and an acknowledgement end
   await until('Pushover is cancelled', () => pushover.messages.at(-1)?.state === 'cancelled');
 
   const second = await fire('NoReplica', 1);
-  const { receipt = '?' } = pushover.ringing[0] ?? {};
+  const { receipt = '?', fields } = pushover.ringing[0] ?? {};
+  expect(fields?.url).toContain(originOf(1));
   await until('the receipt is polled', () => pushover.requests.some(({ url }) => url.includes(receipt)));
   await cluster.signal('gateway 1', 'SIGKILL');
   pushover.acknowledge();
   await untilOver(second?.page.id);
-  expect(await ann.query('alert-cards', { room: 'lobby' })).toMatchObject([
-    { acknowledgedBy: 'ann' },
-    { acknowledgedBy: 'ann' },
-  ]);
+  expect(await ann.query('alert-cards', { room: 'lobby' })).toMatchObject([{ calling: false }, { calling: false }]);
   expect([pushover.ringing, pushover.violations]).toEqual([[], []]);
   for (const one of Object.values(SECRETS)) expect(cluster.showLogs()).not.toContain(one);
 });
