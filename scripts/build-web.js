@@ -168,7 +168,7 @@ const SERVER_CONSTANTS = [
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'WEBHOOK_QUERIES'],
   ...['ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
   // The layouts of the replicated state, and the forms of `--json` input.
-  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'ContactMethod'],
+  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'ContactMethod', 'Pager', 'ServerUrl'],
   ...[
     'Contact',
     'QueuedNotification',
@@ -183,14 +183,26 @@ const SERVER_CONSTANTS = [
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
 ];
 
+/** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */
+const PAGER_PROPERTIES = ['title', 'addressName', 'canMakeUpAddress'];
+
 /**
  * Returns the source text that replaces a removed server-only expression: usually `undefined`. An object literal, and the fields of a
  * gateway command in any form, are replaced with `{}`, because the remaining code expects an object.
  */
 function replacementOf(rule) {
+  if (rule.parent.name?.text === 'PAGER_SERVICE_ROWS') return pagerServicesOf(rule.expression);
   if (isGatewayQuery(rule.parent)) return '{ row: {}, isForGateways: true }';
   const isFields = rule.parent.expression?.text === 'gatewayCommand' && rule === rule.parent.arguments[1];
   return isFields || ts.isObjectLiteralExpression(rule) ? '{}' : 'undefined';
+}
+
+function pagerServicesOf(table) {
+  const rows = table.properties.map(({ name, initializer }) => {
+    const kept = initializer.properties.filter((one) => PAGER_PROPERTIES.includes(one.name.text));
+    return `${name.getText()}: { ${kept.map((one) => one.getText())} }`;
+  });
+  return `{ ${rows} }`;
 }
 
 function isGatewayQuery(node) {
@@ -201,6 +213,7 @@ function isGatewayQuery(node) {
 /** Finds the expressions that the web app does not need, such as each command's handler, in source order. */
 function rulesIn(node) {
   if (ts.isVariableDeclaration(node) && SERVER_CONSTANTS.includes(node.name.text)) return [node.initializer];
+  if (ts.isVariableDeclaration(node) && node.name.text === 'PAGER_SERVICE_ROWS') return [node.initializer];
   const name = ts.isCallExpression(node) && node.expression.text;
   if (name === 'gatewayCommand' || isGatewayQuery(node)) return node.arguments.slice(1);
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))

@@ -164,7 +164,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
     nicks: nicksOf(current, chat.nick),
     unreadThreads: unreadThreadsIn(state.chat, current),
   };
-  const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
+  const rows = overlay ? overlayRows(overlay, state, layout, glyphs) : visibleRows(current, pane);
   if (!menu) return rows;
   const last = menuRows(menu, (current.root && layout.thread) || layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;

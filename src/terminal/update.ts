@@ -100,7 +100,7 @@ export function update(before: WindowState, event: WindowEvent, time: number): W
 }
 
 const INPUTS: ReadonlySet<WindowEvent['type']> = new Set(['key', 'mouse', 'paste', 'draft-edited']);
-const LISTS = ['inbox', 'pins', 'search'] as const;
+const LISTS = ['inbox', 'pins', 'search', 'pagers'] as const;
 
 /**
  * Tells the model whether the room and the thread are covered by something else, so that their new messages stay

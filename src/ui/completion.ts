@@ -8,6 +8,7 @@ import { MAX_NAME_UNITS } from '../chat/values/limits';
 import { isWordStart, splitAtCode } from '../chat/values/mentions';
 import { isConversation } from '../chat/values/names';
 import { LEVELS } from '../chat/values/notification-levels';
+import { PAGER_SERVICE_NAMES } from '../chat/values/pager-services';
 import { OPTIONS } from '../client/commands/room-options';
 import { COMMANDS, expandAlias } from '../client/commands/table';
 import type { AnswerEvent } from '../client/session/events';
@@ -55,6 +56,8 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
   [/^\/set +\S+ .*$/i, () => []],
   [/^\/goto +\S*$/i, () => ['unread', 'today', 'yesterday', 'synod://']],
   [/^\/level +\S*$/i, () => LEVELS],
+  [/^\/pager +\S*$/i, () => PAGER_SERVICE_NAMES],
+  [/^\/pager /i, () => ['off']],
   [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
   [
     /^\/ignore +\S*$/i,

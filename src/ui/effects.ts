@@ -58,6 +58,8 @@ type ViewEffect =
   /** Show the search results, or the current room's pinned messages. */
   | { readonly type: 'found' }
   | { readonly type: 'pins' }
+  /** Show the user's pagers. */
+  | { readonly type: 'pagers' }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */
   | (Extract<WindowCommand, { readonly type: 'upload' }> & { readonly room: string } & ReplyFields)
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }

@@ -62,8 +62,9 @@ export interface ChatModel {
   readonly inputAt: number;
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
-  /** Which list of messages the view has open, if any. The model keeps that list up to date. */
-  readonly list?: 'inbox' | 'pins' | 'search' | undefined;
+  /** Which list the view has open, if any. The model keeps that list up to date. */
+  readonly list?: 'inbox' | 'pins' | 'search' | 'pagers' | undefined;
+  readonly pagers?: readonly RowOf<'pagers'>[];
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */

@@ -98,6 +98,8 @@ export function onEvent(before: ChatModel, event: ClientEvent): Updated {
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
       if (event.what === 'revisions') return refreshPreview(onAnswer(model, event), event);
+      if (event.what === 'pagers')
+        return { model: { ...model, pagers: event.rows }, effects: event.isNews ? [] : [{ type: 'pagers' }] };
       return onDueRows(model, event) ?? noEffects(onAnswer(model, event));
     case 'sidebar-rows':
       return noEffects(model.drafts.reduce(rescueThreadDraft, onSidebar(event.rows.reduce(nameRoom, model), event)));

@@ -67,7 +67,7 @@ function mayShowAlerts(room: RoomModel): boolean {
 }
 
 /**
- * The queries to subscribe to for what is on screen: the room's alerts, an open list (pins, inbox or search), and a
+ * The queries to subscribe to for what is on screen: the room's alerts, an open list (pins, inbox, search or pagers), and a
  * preview.
  */
 function queriesOfScreen(model: ChatModel): readonly QueryCall[] {
@@ -78,6 +78,7 @@ function queriesOfScreen(model: ChatModel): readonly QueryCall[] {
   return [
     ...(mayShowAlerts(current) ? [queryOf('alert-cards', { room: idOrName(model, current.name) })] : []),
     ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),
+    ...(list === 'pagers' ? [queryOf('pagers')] : []),
     ...(ids.length > 0 ? [queryOf('revisions', { ids })] : []),
   ];
 }

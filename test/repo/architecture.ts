@@ -325,7 +325,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
 /** The only places that may import each third-party package. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['protocol/transport/'],
-  uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
+  uqr: ['terminal/view/qr-code.ts', 'web/dialogs/secret.tsx'],
   'node-sqlite3-wasm': ['store/search/database.ts'],
   '@simplewebauthn/server': ['lib/webauthn.ts'],
   '@simplewebauthn/server/helpers': ['lib/webauthn.ts'],

@@ -1,13 +1,13 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encode } from 'uqr';
 import { type ArgsOf, queryOf } from '../../chat/api/queries';
 import { MAIL_ADDRESS } from '../../chat/values/mail';
 import { fold } from '../../chat/values/names';
 import { endOfDay } from '../../client/text/dates';
 import { answerLines, formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
+import { qrRows } from '../../terminal/view/qr-code';
 import { print, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { withRole } from './admin-session';
@@ -97,20 +97,11 @@ export function endDateOf(day: string | undefined, isGuest: boolean): number {
 /** Prints the link on standard output and its explanation on standard error. A terminal also gets a QR code. */
 export function printLink(nick: string, link: string, text: string, { json }: { readonly json?: boolean }): void {
   if (json) return print(JSON.stringify({ nick, link }));
-  if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
+  // The code is black on white in any theme.
+  for (const row of process.stdout.isTTY ? qrRows(link, process.stdout.columns) : [])
+    process.stdout.write(`\x1b[38;5;16;48;5;231m${row}\x1b[0m\n`);
   tell(text);
   print(link);
-}
-
-/** Renders a QR code with two rows per text line, black on white in any theme. @returns '' if it is wider than `columns` */
-function qrCode(text: string, columns: number): string {
-  const { data, size } = encode(text, { border: 2 });
-  const lines: string[] = [];
-  for (let row = 0; row < size && size <= columns; row += 2) {
-    const cells = (data[row] ?? []).map((top, at) => ' ▄▀█'[2 * Number(top) + Number(data[row + 1]?.[at] ?? false)]);
-    lines.push(`\x1b[38;5;16;48;5;231m${cells.join('')}\x1b[0m\n`);
-  }
-  return lines.join('');
 }
 
 /** Also invites `nick` to the room if it is private. The invitation link is already valid, so a failure is only a warning. */

@@ -1,5 +1,6 @@
 /** Slash commands for the settings that follow a person to all their devices. */
 import { MAX_PAUSE_MINUTES } from '../../chat/values/limits';
+import { PAGER_SERVICE_NAMES, PAGER_SERVICES } from '../../chat/values/pager-services';
 import { endOfDay, localTimeZone, parseFutureTime, UNIT_MS } from '../text/dates';
 import { type Action, bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import type { CommandEntry } from './entry';
@@ -90,6 +91,21 @@ export const SETTINGS: readonly CommandEntry[] = [
       if (/^(unread|texts|on|test)\b/.test(typed))
         return needs('mail', 'an address, a code, off, unread on|off or texts on|off');
       return typed ? post({ type: 'confirm-mailbox', code: typed }) : queryRows('notification-channels');
+    },
+  },
+  {
+    name: 'pager',
+    usage: '[SERVICE] [VALUE]',
+    help: 'list, add or (VALUE off) remove the pagers that ring your silenced phone',
+    action: (name, address) => {
+      if (name === '') return queryRows('pagers');
+      const service = PAGER_SERVICE_NAMES.find((one) => one === name.toLowerCase());
+      if (!service) return needs('pager', `one of ${PAGER_SERVICE_NAMES.join(', ')}`);
+      if (/^(off|remove)$/i.test(address)) return post({ type: 'remove-pager', service });
+      const { canMakeUpAddress, addressName } = PAGER_SERVICES[service];
+      return address || canMakeUpAddress
+        ? post({ type: 'set-pager', service, address })
+        : needs(`pager ${service}`, `your ${addressName}`);
     },
   },
   {

@@ -4,7 +4,9 @@ import { publicKeyOfToken } from '#crypto';
 import type { Command } from '../../chat/api/commands';
 import type { QueryCall } from '../../chat/api/queries';
 import { type Attachment, urlOfFile } from '../../chat/values/attachments';
+import { addressOrMadeUp, MADE_UP_BYTES } from '../../chat/values/pager-services';
 import type { WhichRoom } from '../../chat/values/room-address';
+import { hexOf } from '../../lib/format';
 import { freshRandom, Timer } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
@@ -127,7 +129,7 @@ export class Client {
     // Servers of 0.5.0 can only acknowledge all disk events at once.
     const resend = () => this.post({ type: 'acknowledge-incidents' }, id, line);
     if (command.type === 'acknowledge-incident' && id !== '') this.fallbacks.set(id, { code: 'upgrading', resend });
-    this.perform(this.session.post(withoutPersonalLinks(command), id, this.now(), line));
+    this.perform(this.session.post(withoutPersonalLinks(this.withPagerAddress(command)), id, this.now(), line));
     if (this.flushing) return;
     this.flushing = true;
     this.options.machine.timers.soon(() => {
@@ -236,6 +238,12 @@ export class Client {
     this.isDisposed = true;
     this.timer.clear();
     this.dealer.close();
+  }
+
+  private withPagerAddress(command: Command): Command {
+    if (command.type !== 'set-pager') return command;
+    const secret = hexOf(this.options.machine.randomBytes(MADE_UP_BYTES));
+    return { ...command, address: addressOrMadeUp(command.service, command.address, secret) };
   }
 
   private scheduleTick(): void {

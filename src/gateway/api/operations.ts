@@ -7,6 +7,7 @@ import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../ch
 import { type ArgsOf, PUBLIC_QUERIES, QUERIES, queryOf } from '../../chat/api/queries';
 import { ConsumerName } from '../../chat/state/people';
 import { MAX_ANSWERS } from '../../chat/values/limits';
+import { addressOrMadeUp, MADE_UP_BYTES, normalizeAddress, type PagerService } from '../../chat/values/pager-services';
 import { type Action, invite } from '../../client/commands/actions';
 import { type JsonForm, jsonForm } from '../../client/commands/entry';
 import { JSON_FORMS } from '../../client/commands/input';
@@ -148,10 +149,30 @@ const CLAIM = { holds: flag, fence: count };
 const UNREACHABLE = listOf(record(QUERIES.get('unreachable')?.row as Fields));
 const URGENCY = { urgency: optional(Urgency), incomplete: optional(flag) };
 
+/** The result of `set-pager` describes the pager that the request has set. It has only the address if that pager is gone by now. */
+async function pagerDetails({ session }: Caller, values: Values): Promise<object> {
+  const address = normalizeAddress(values.service as PagerService, values.address as string);
+  const rows = await session.query('pagers');
+  return { ...rows?.findLast((row) => row.service === values.service && row.address === address), address };
+}
+
+function setPager(summary: string): Operation {
+  const row = Object.entries(QUERIES.get('pagers')?.row as Fields).map(([name, field]) => [name, optional(field)]);
+  const operation = command(formOf('set-pager'), summary, { ...Object.fromEntries(row), address: text }, pagerDetails);
+  const run: Operation['run'] = (caller, values, key) => {
+    // A made-up address is derived from the Idempotency-Key and the token's secret, so that a retry names the same one.
+    const secret = caller.hashOf('pager', key ?? caller.connection.machine.randomBytes(MADE_UP_BYTES));
+    const address = addressOrMadeUp(values.service as PagerService, values.address as string, secret);
+    return operation.run(caller, { ...values, address }, key);
+  };
+  return { ...operation, run };
+}
+
 function publicCommand({ type, summary }: (typeof PUBLIC_COMMANDS)[number]): Operation {
   if (type === 'lock' || type === 'renew') return command(formOf(type), summary, CLAIM, claimOf);
   if (['acknowledge', 'acknowledge-alerts', 'snooze'].includes(type))
     return command(formOf(type), summary, URGENCY, acknowledgementDetails);
+  if (type === 'set-pager') return setPager(summary);
   if (type === 'alert') return command(formOf(type), summary, { index: optional(count), ...URGENCY }, alertDetails);
   return command(formOf(type), summary, {}, type === 'unlock' ? forgetClaim : undefined);
 }

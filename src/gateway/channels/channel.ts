@@ -24,6 +24,8 @@ export interface Notification extends Omit<DueNotification, 'page'> {
   readonly stepId: string;
   /** Set for a page, and for the test of a pager. */
   readonly page?: PageContent | undefined;
+  /** Why this person is paged, for a channel that words a page itself. */
+  readonly reason?: string | undefined;
   /** The secret code of a `code` or an `invitation`. */
   readonly code?: string;
 }
@@ -39,6 +41,8 @@ export interface Outcome {
 }
 
 export interface Channel {
+  /** The server at which people subscribe to their pages, if they do. Every member may see it. */
+  readonly serverUrl?: string;
   /**
    * Makes one attempt, within a deadline of its own. Failures are results, so the promise is never rejected.
    * @param signal aborts the attempt, because its page may have been acknowledged meanwhile

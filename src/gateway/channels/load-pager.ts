@@ -3,7 +3,7 @@
  * `createChannel`, whose methods may throw an error with a message for users if the service cannot be used.
  */
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import type { PagerService } from '../../chat/values/pager-services';
+import { PAGER_SERVICES, type PagerService } from '../../chat/values/pager-services';
 import { clipped } from '../../chat/values/text';
 import type { Channel } from './pager';
 import type { PagerOptions } from './pager-client';
@@ -18,7 +18,10 @@ export async function loadPager(service: PagerService, options: PagerOptions): P
   const { createChannel }: PagerModule = await import(`./pagers/${service}.ts`);
   const { send, check, isAcknowledged } = createChannel(options);
   const problemOf = (error: Error) => clipped(error.message, MAX_PROBLEM_UNITS);
+  // A URL's path and query may be secret. Without its path a URL would name the wrong server, so then none is shown.
+  const { origin, pathname } = new URL(options.url);
   return {
+    ...(PAGER_SERVICES[service].subscribeUrl && pathname === '/' && { serverUrl: origin }),
     send: (notification, signal) =>
       send(notification, signal).catch((error) => ({ result: 'unavailable', detail: problemOf(error) })),
     ...(check && { check: () => check().catch(problemOf) }),

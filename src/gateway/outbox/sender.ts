@@ -212,10 +212,11 @@ export class OutboxSender {
   private offerChannels(session: ChatSession, answer: OutboxAnswer, isOld: boolean): void {
     for (const [channel, { problem }] of this.monitors) {
       const status = statusOf(answer, channel);
+      const { serverUrl } = this.options.channels[channel] as Channel;
       if (isOld && channel === 'mail' && shouldSendMail(status, problem))
         void session.post({ type: 'send-mail', problem });
       if (!isOld && channel !== 'web-push' && status.offered !== problem)
-        void session.post({ type: 'offer-channel', channel, problem });
+        void session.post({ type: 'offer-channel', channel, problem, serverUrl });
     }
   }
 
@@ -249,7 +250,10 @@ export class OutboxSender {
     const stepId = `${pageId}-${time}${kind === 'dismissal' ? '-over' : ''}`;
     try {
       const page = due.page && pageContentOf(due, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
-      return await (channels[channel] as Channel).send({ ...due, pageId, stepId, page, code }, signal);
+      return await (channels[channel] as Channel).send(
+        { ...due, pageId, stepId, page, reason: due.page?.reason, code },
+        signal,
+      );
     } catch (error) {
       // A channel's modules are loaded at its first use, which can fail.
       return { result: 'retry', detail: String(error) };

@@ -299,6 +299,8 @@ class Headless {
   private post(command: Command, { id, line }: Origin): void {
     if (command.type === 'join') this.room = command.room;
     this.client.post(command, id, line);
+    // The list has the address that was made up, and says how to subscribe to it.
+    if (command.type === 'set-pager') this.client.sendQuery(queryOf('pagers'), { id, line });
     if (this.client.state.unconfirmed >= MAX_UNCONFIRMED) this.options.input.pause();
   }
 

@@ -83,7 +83,7 @@ export interface DemoPanel {
 
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
 export type WindowEffect =
-  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' }>
+  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' | 'pagers' }>
   /** Quit at once, without waiting for pending posts. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */
@@ -145,6 +145,7 @@ export type HelpPage = 'basics' | 'all' | 'admins';
 /** `top` is the scroll position: the number of rows above the first visible one. */
 export type Overlay =
   | { readonly type: 'help'; readonly top: number; readonly page: HelpPage }
+  | { readonly type: 'pagers'; readonly top: number }
   /** A list overlay: the inbox, search results or pinned messages. `at` is the index of the selected item. */
   | { readonly type: 'inbox' | 'search' | 'pins'; readonly top: number; readonly at: number }
   | Switcher;

@@ -36,6 +36,7 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
     else if (effect.type === 'reveal') state = reveal(state, effect.room, effect.index);
     else if (effect.type === 'found') state = showFound(state);
     else if (effect.type === 'pins') state = { ...state, overlay: { type: 'pins', at: 0, top: 0 } };
+    else if (effect.type === 'pagers') state = { ...state, overlay: { type: 'pagers', top: 0 } };
     else effects.push(effect);
   }
   return { model: state, effects };

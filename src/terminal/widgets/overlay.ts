@@ -1,4 +1,4 @@
-/** Rendering and key handling for the panes that cover the messages: help, inbox, pins, search results and switcher. Pure. */
+/** Rendering and key handling for the panes that cover the messages: help, inbox, pins, search results, pagers and switcher. Pure. */
 
 import { isCommand } from '../../client/commands/input';
 import type { InboxItem } from '../../client/session/events';
@@ -18,7 +18,8 @@ import { chordOf, type Key } from '../state/keys';
 import { editOf, focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state/state';
 import { HELP_TITLES, helpRows } from '../view/help';
 import { type Layout, layoutOf, pageOf } from '../view/layout';
-import { SGR, statusStyle, themeOf } from '../view/style';
+import { pagerRows } from '../view/pagers';
+import { type Glyphs, SGR, statusStyle, themeOf, UNICODE_GLYPHS } from '../view/style';
 import { inFocus, scroll, withChat } from './model-adapter';
 import { onSwitcherKey, switcherChoices } from './switcher';
 
@@ -30,12 +31,13 @@ const NAME_CELLS = 16;
 const LABEL_CELLS = 32;
 const KEY_HINTS = {
   help: 'Esc closes',
+  pagers: 'Esc closes',
   inbox: 'Enter opens, Delete marks as done, Esc closes',
   pins: 'Up and Down select, Enter opens, Esc closes',
   switcher: 'Up and Down select, Enter opens, Esc closes',
   search: 'Enter jumps to the message, /search returns here',
 };
-const TITLES = { inbox: 'Inbox', pins: 'Pinned messages', search: 'Search', switcher: 'Go to' };
+const TITLES = { inbox: 'Inbox', pagers: 'Your pagers', pins: 'Pinned messages', search: 'Search', switcher: 'Go to' };
 const ITEMS = { inbox: inboxItems, pins: pinnedMessages, search: foundItems };
 
 const CLOSING_KEYS = new Set(['escape', 'f1', 'f4']);
@@ -136,8 +138,8 @@ export function uncover(before: WindowState, state: WindowState, { name = '', ct
 }
 
 /** The heading of the overlay, and its visible rows. */
-export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout): readonly string[] {
-  const rows = rowsOf(overlay, state, layout);
+export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
+  const rows = rowsOf(overlay, state, layout, glyphs);
   // The pane may have been resized since it was scrolled.
   const top = topOf(overlay.top, rows, layout);
   const visible = rows.slice(top, top + Math.max(0, layout.height - 1));
@@ -160,8 +162,14 @@ function titleOf(overlay: Overlay): string {
   return overlay.type === 'help' ? HELP_TITLES[overlay.page] : TITLES[overlay.type];
 }
 
-function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
+function rowsOf(
+  overlay: Overlay,
+  state: WindowState,
+  { conversation: width }: Layout,
+  glyphs: Glyphs = UNICODE_GLYPHS,
+): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.page, width);
+  if (overlay.type === 'pagers') return pagerRows(state.chat.pagers ?? [], width, glyphs === UNICODE_GLYPHS);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
   if (overlay.type === 'switcher') return switcherRows(state, overlay, width);
   return messageRows(state, overlay.type, overlay.at, width);

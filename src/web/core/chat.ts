@@ -512,6 +512,8 @@ export class Chat {
         return this.show('help');
       case 'copy':
         return void this.copy(effect.text);
+      case 'pagers':
+        return this.show('notifications');
       case 'pins':
         return this.navigation.open({ type: 'pins' });
       case 'found':

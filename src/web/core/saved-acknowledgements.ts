@@ -1,6 +1,6 @@
 /**
  * Passes acknowledgements of urgent messages from the service worker to a tab. The user can acknowledge with a button
- * in a notification, but only a tab can reach the servers, so the worker saves the acknowledgement in a cache. It is
+ * in a notification, but only a tab has a session, so the worker saves the acknowledgement in a cache. It is
  * not passed in the URL, because any site or mail can make a browser open a URL.
  */
 

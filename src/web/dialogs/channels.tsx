@@ -91,7 +91,11 @@ export function Channels() {
         title="Test"
         hint="If a test was sent but does not show up, check the device’s settings or your spam folder."
       >
-        <Entry key={email} title="Do notifications reach you?" detail="Tries your devices and your e-mail address">
+        <Entry
+          key={email}
+          title="Do notifications reach you?"
+          detail="Tries your devices, your pagers and your e-mail address"
+        >
           <Button label="Send me a test" action={() => requests.post({ type: 'test-notifications' })} />
         </Entry>
         <div aria-live="polite">

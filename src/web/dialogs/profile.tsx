@@ -16,6 +16,7 @@ import { Button, Field, Form, type Outcome, SaveForm, Select, Switch } from './c
 import { ExportEntry } from './export';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Summary } from './layout';
+import { Pagers } from './pagers';
 import { PhotoEntry } from './pictures';
 import { useDialogContext } from './queries';
 
@@ -174,6 +175,7 @@ export function Notifications() {
           set={(on) => prefer(chat, 'joins', on ? 'on' : 'off')}
         />
       </Group>
+      <Pagers />
       <Channels />
       <Group
         title="Do not disturb"

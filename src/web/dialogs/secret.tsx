@@ -119,7 +119,7 @@ interface CopyableProps {
   readonly isWhole?: boolean;
 }
 
-function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
+export function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
   const { chat } = useDialogContext();
   const copy = () => chat.copy(text);
   return (
@@ -141,7 +141,7 @@ function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
 }
 
 /** A QR code. It is black on white in every theme, so that cameras can scan it. */
-function QrCode({ text }: { text: string }) {
+export function QrCode({ text }: { text: string }) {
   const { data, size } = useMemo(() => encode(text, { border: 4 }), [text]);
   const path = useMemo(
     () => data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join(''),

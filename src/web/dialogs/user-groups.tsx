@@ -24,7 +24,7 @@ const OBSTACLES: Readonly<Record<RowOf<'unreachable'>['why'], string>> = {
   declined: 'Does not take urgent messages here',
   paused: 'Has paused notifications',
   'quiet-hours': 'Is in quiet hours',
-  'no-device': 'Is offline, and has not turned on notifications',
+  'no-device': 'Is offline, and has neither a pager nor notifications',
   'empty-group': '',
 };
 const DELAY_MINUTES = [1, 2, 5, 10, DEFAULT_FALLBACK_MINUTES, 20, 30, 45, MAX_FALLBACK_MINUTES];
@@ -95,7 +95,7 @@ export function UserGroupCard({ which }: { which: number | string }) {
             <DialogLink
               to="notifications"
               title="You are in this group"
-              detail="Turn on notifications, and test them"
+              detail="Add a pager, turn on notifications, and test them"
             />
           )}
           <button type="button" class="entry onward" onClick={write}>

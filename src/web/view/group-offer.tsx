@@ -37,6 +37,9 @@ export function GroupOffer({ chat }: { chat: Chat }) {
       <button type="button" class="primary" onClick={() => (isOn ? chat.show('notifications') : turnOn(chat))}>
         {isOn ? 'Check notifications' : 'Turn on notifications'}
       </button>
+      <button type="button" onClick={() => chat.show('notifications')}>
+        Add a pager
+      </button>
       <button type="button" onClick={dismiss}>
         Not here
       </button>

@@ -9,6 +9,7 @@
 import type { Note, WebAppPush } from '../../client/text/notifications';
 import { systemClock } from '../../lib/machine';
 import { saveAcknowledgement } from '../core/saved-acknowledgements';
+import { loadHosts } from '../core/saved-hosts';
 import { SHOWING_LOCK } from '../core/showing-lock';
 
 declare const self: ServiceWorkerGlobalScope;
@@ -22,6 +23,8 @@ const PLACEHOLDER_MS = 4000;
 const NOTHING_NEW = 'nothing new';
 const ICON = 'icon.png';
 const ICON_TIMEOUT_MS = 1000;
+/** How long a host may take to confirm an acknowledgement before the next one is tried. */
+const ACKNOWLEDGE_TIMEOUT_MS = 3000;
 const ACKNOWLEDGE = 'acknowledge';
 const URGENT_OPTIONS = { requireInteraction: true, actions: [{ action: ACKNOWLEDGE, title: 'Acknowledge' }] };
 
@@ -107,9 +110,25 @@ async function closeNothingNew(): Promise<void> {
 }
 
 /**
- * Opens the notification's message, in an open tab if there is one. If the user chose Acknowledge, that tab sends it.
+ * Handles a click on a notification. An acknowledgement takes two ways at once, because either may fail: the page's link needs
+ * no session, but a notification from a tab or from a gateway of 0.5.0 has none.
  */
 export async function onClick(notification: Notification, action: string): Promise<void> {
+  const token = action === ACKNOWLEDGE && (notification.data as Note).pageToken;
+  await Promise.allSettled([token && acknowledgeByLink(token), openMessage(notification, action)]);
+}
+
+/** Posts a page's link to one host after another, until one has taken it. Any gateway can open the link. */
+async function acknowledgeByLink(token: string): Promise<void> {
+  for (const host of ['', ...((await loadHosts())?.gateways ?? [])]) {
+    const signal = AbortSignal.timeout(ACKNOWLEDGE_TIMEOUT_MS);
+    const response = await fetch(`${host}ack/${token}`, { method: 'POST', signal }).catch(() => Response.error());
+    if (response.ok) return;
+  }
+}
+
+/** Opens the notification's message, in an open tab if there is one. If the user chose Acknowledge, that tab sends it. */
+async function openMessage(notification: Notification, action: string): Promise<void> {
   if (action === ACKNOWLEDGE) await saveAcknowledgement(notification.data, systemClock.wallMs());
   notification.close();
   const link = (notification.data as Note | null)?.link;

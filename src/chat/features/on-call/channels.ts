@@ -134,7 +134,7 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
     const when = people.some((one) => hasOpenClient(state, one)) ? ' once they close the chat' : '';
     return found(
       `nobody in @${name} can be reached${when}`,
-      'give it a member who has turned on notifications or e-mail',
+      'give it a member who has a pager, push notifications or e-mail',
     );
   });
   return [

@@ -6,7 +6,7 @@
  */
 
 import { sha256 } from '#crypto';
-import { flag, oneOf, optional, text, textTo } from '../../../lib/schema';
+import { flag, oneOf, optional, text, textTo, withDefault } from '../../../lib/schema';
 import type { Application, Request } from '../../rules/application';
 import { UrgentMessages } from '../../rules/escalations';
 import { command, feature, gatewayCommand, listed, query, type Result } from '../../rules/feature';
@@ -23,13 +23,13 @@ import type { PersonKey } from '../../values/ids';
 import { DAY_MS, PAGER_SETUPS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { PAGE_REFERENCE } from '../../values/outbox';
-import { PAGER_SERVICE_NAMES, PAGER_SERVICES, PagerService } from '../../values/pager-services';
+import { normalizeAddress, PAGER_SERVICE_NAMES, PAGER_SERVICES, PagerService } from '../../values/pager-services';
 import { refuse } from '../../values/refusals';
 import { sendPagerNotice } from '../credentials/sign-in';
 import { addContactMethod, type ContactMethod, methodNumbered } from '../outbox/contact-methods';
 import { CONFIRM_MS, type Pager, PagerRings, PagerSetups, Pagers, pagerOf, pagersOf } from '../outbox/pager-state';
 import { queueTestPage } from '../outbox/queue';
-import { contactMethodProblem, senderOf } from '../outbox/senders';
+import { contactMethodProblem, presentOffer, senderOf } from '../outbox/senders';
 import { acknowledgeCard } from './responses';
 import { recordAcknowledgement } from './urgent';
 
@@ -57,11 +57,12 @@ function refuseSetup({ state, application, person, actor }: Request, addressHash
 
 const setPager = command(
   'set-pager',
-  { service: PagerService, address: textTo(64) },
-  (request, { service, address }): Result => {
+  { service: PagerService, address: withDefault(textTo(64), '') },
+  (request, { service, address: typed }): Result => {
     const { application, state, person, actor, credential } = request;
     const { time, monotonicTime: now } = application;
     const { title, addressName, addressPattern } = PAGER_SERVICES[service];
+    const address = normalizeAddress(service, typed);
     if (person.role === 'anonymous' || isBot(person)) return refuse('only-people-have-pagers');
     if (senderOf(state, service) === '') return refuse('no-pager-service', service);
     if (!addressPattern.test(address)) return refuse('bad-pager-address', addressName, title);
@@ -85,7 +86,7 @@ const setPager = command(
     queueTestPage(state, method, { room, index, position, time });
   },
 ).publish(
-  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent',
+  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent. Without an address, an ntfy topic is made up; pagers says how to subscribe to it',
 );
 
 const removePager = command('remove-pager', { service: PagerService }, (request, { service }): Result => {
@@ -155,11 +156,15 @@ function rowOf(state: ChatState, person: PersonKey, pager: Pager, mayShowAddress
   const problem = isConfirmed ? contactMethodProblem(state, person, method) : pager.refusal;
   const ofTest = pager.test?.isAccepted ? 'unconfirmed' : 'testing';
   const status = problem ? 'failing' : isConfirmed ? 'ready' : ofTest;
+  const serverUrl = presentOffer(state, pager.service)?.serverUrl;
+  const { subscribeUrl } = PAGER_SERVICES[pager.service];
   return {
     status,
     isConfirmed,
     address: mayShowAddress ? method.address : undefined,
     problem: problem || undefined,
+    serverUrl,
+    subscribeUrl: mayShowAddress && serverUrl ? subscribeUrl?.(serverUrl, method.address) : undefined,
   } as const;
 }
 
@@ -173,6 +178,9 @@ const ownPagers = query('pagers', {
     isConfirmed: flag,
     address: optional(text),
     problem: optional(text),
+    serverUrl: optional(text),
+    subscribeUrl: optional(text),
+    phoneSetting: text,
   },
   answer: ({ state, person, actor }) => {
     // Whoever knows an ntfy topic can read and acknowledge its pages.
@@ -181,15 +189,15 @@ const ownPagers = query('pagers', {
       const own = pagersOf(state, person).filter((one) => one.service === service);
       const offered = senderOf(state, service) ? [{ status: 'none', isConfirmed: false } as const] : [];
       const rows = own.length > 0 ? own.map((one) => rowOf(state, person, one, mayShowAddress)) : offered;
-      return rows.map((row) => ({ service, ...row }));
+      return rows.map((row) => ({ service, ...row, phoneSetting: PAGER_SERVICES[service].phoneSetting }));
     });
   },
   format: (rows) =>
-    listed(
-      'your pagers',
-      rows,
-      ({ service, address, status, problem }) => `${service}: ${[address, status, problem].filter(Boolean).join(', ')}`,
-    ),
+    listed('your pagers', rows, ({ service, address, status, problem, subscribeUrl, phoneSetting }) => [
+      `${service}: ${[address, status, problem].filter(Boolean).join(', ')}`,
+      ...(subscribeUrl ? [`  subscribe with ${subscribeUrl}`] : []),
+      ...(status === 'none' ? [] : [`  ${phoneSetting}`]),
+    ]),
 });
 
 export const pagers = feature({

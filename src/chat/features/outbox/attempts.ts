@@ -26,7 +26,7 @@ import {
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
 import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
-import { ChannelOffers, recordOffer } from './senders';
+import { ChannelOffers, recordOffer, ServerUrl } from './senders';
 
 /** How long a service is asked whether a page was acknowledged in its app. It covers the longest wait for a repetition. */
 const RECEIPT_MS = 35 * MINUTE_MS;
@@ -148,9 +148,11 @@ function endTransactionalMail(
 /** A gateway offers to send a channel other than Web Push. `problem` is why it cannot use the service now; '' if it can. */
 const offer = gatewayCommand(
   'offer-channel',
-  { channel: ChannelName, problem: Problem },
-  (application, { channel, problem }, session): Result =>
-    channel === 'web-push' ? refuse('not-push-sender') : void recordOffer(application, session, channel, problem),
+  { channel: ChannelName, problem: Problem, serverUrl: ServerUrl },
+  (application, { channel, problem, serverUrl }, session): Result =>
+    channel === 'web-push'
+      ? refuse('not-push-sender')
+      : void recordOffer(application, channel, { session, problem, serverUrl }),
 );
 
 const SINCE = { since: VERSION_0_6 };

@@ -4,7 +4,7 @@
  * the very round in which the sender goes offline, or reports that it cannot use the service.
  */
 
-import { count, record, textTo } from '../../../lib/schema';
+import { count, optional, record, textTo } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { isGatewaySession } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
@@ -26,9 +26,12 @@ const BROKEN_AFTER_FAILURES = 3;
 /** How many gateways' offers are kept for one channel. */
 const MAX_OFFERS = 32;
 
+/** The server at which people subscribe to their pages, as a URL without a path, for a channel that has one. */
+export const ServerUrl = optional(textTo(300));
+
 /** The gateways that can send each channel other than Web Push. `problem` is why one cannot use the service now; '' if it can. */
 export const ChannelOffers = table('channelOffers', {
-  row: record({ channel: ChannelName, session: textTo(16), problem: Problem, number: count }),
+  row: record({ channel: ChannelName, session: textTo(16), problem: Problem, number: count, serverUrl: ServerUrl }),
   key: ({ channel, session }) => `${channel} ${session}`,
   indexes: { channel: ({ channel }) => channel },
   bounds: () => ({ rows: MAX_OFFERS * CHANNEL_NAMES.length }),
@@ -51,6 +54,7 @@ function offersOf(state: ChatState, channel: ChannelName) {
 interface Offer {
   readonly session: string;
   readonly problem: string;
+  readonly serverUrl?: string | undefined;
 }
 
 /** The offer of the gateway that sends a channel's notifications; undefined if no running gateway does. */
@@ -87,14 +91,15 @@ export function contactMethodProblem(state: ChatState, person: PersonKey, method
 }
 
 /** Records that a gateway can send a channel, or why it cannot. A changed offer goes to the end of the line. */
-export function recordOffer(application: Application, session: SessionId, channel: ChannelName, problem: string): void {
+export function recordOffer(application: Application, channel: ChannelName, offer: Offer): void {
   const { state } = application;
+  const { session, problem } = offer;
   const offers = state.table(ChannelOffers);
   const before = offersOf(state, channel);
   offers.deleteAll(before.filter((one, at) => at >= MAX_OFFERS - 1 || !state.sessions.has(one.session)));
   if (offers.get(`${channel} ${session}`)?.problem !== problem)
-    offers.put({ channel, session, problem, number: Math.max(0, ...before.map(({ number }) => number)) + 1 });
-  if (channel === 'mail') recordMailServer(application, presentOffer(state, channel) ?? { session, problem });
+    offers.put({ channel, ...offer, number: Math.max(0, ...before.map(({ number }) => number)) + 1 });
+  if (channel === 'mail') recordMailServer(application, presentOffer(state, channel) ?? offer);
 }
 
 /** Records that the chat has a mail server, and tells the admins if that fails. */
