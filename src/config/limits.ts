@@ -30,6 +30,8 @@ export type Setting = readonly [min: number, max: number, fallback: number];
 export const TIMEOUT_SETTINGS = {
   /** A server starts an election after this long without a message from the leader. The other timeouts are derived from it. */
   electionTimeoutMs: [200, 600_000, DEFAULT_PAXOS_LIMITS.electionTimeoutMs],
+  /** A gateway pages by itself once no host has reached a majority for this long. */
+  standbyMs: [1000, 3_600_000, 120_000],
 } as const satisfies Readonly<Record<string, Setting>>;
 
 /** What a configuration may set under `limits`. */
@@ -85,6 +87,7 @@ export interface Limits {
   /** How much the balancer reads from one client at once. */
   readonly clientIntake: Intake;
   readonly client: ClientLimits;
+  readonly gateway: Pick<Timeouts, 'standbyMs'>;
   readonly transport: TransportLimits;
   readonly process: ProcessLimits;
 }
@@ -107,7 +110,7 @@ export type ProcessLimits = Readonly<typeof PROCESS_LIMITS>;
 export const OVERHEAD_BYTES = 4096;
 
 /** Derives all limits from the few that a configuration sets. */
-export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSettings): Limits {
+export function limitsOf({ electionTimeoutMs, standbyMs }: Timeouts, settings: LimitSettings): Limits {
   const times = (factor: number) => Math.round(factor * electionTimeoutMs);
   const balancer = balancerLimits(settings.clients, electionTimeoutMs);
   const batchBytes = Math.min(settings.batchBytes, settings.snapshotBytes);
@@ -125,6 +128,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
   };
   const limits: Limits = {
     paxos,
+    gateway: { standbyMs },
     chat: {
       ...FIRST_LIMITS,
       textBytes,

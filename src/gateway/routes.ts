@@ -6,7 +6,7 @@ import type { Logger } from '../lib/log';
 import { settledWithin } from '../lib/machine';
 import { newKey, signerOfKey } from '../lib/secret-keys';
 import { apiRoutes } from './api/routes';
-import { Callers } from './http/callers';
+import { type AlertWatcher, Callers } from './http/callers';
 import { ANY_ORIGIN, Downloads, type FileOptions, fileRoutes } from './http/files';
 import { RESTARTING, Requests, refusalOf } from './http/requests';
 import type { Bindings, HttpHandler } from './http/server';
@@ -43,12 +43,13 @@ export class HttpService {
       /** A secret key that all gateways of the cluster share. */
       readonly sealingKey: Uint8Array;
       readonly openPageLink: OpenPageLink;
+      readonly standby?: AlertWatcher;
       readonly singleSignOn?: typeof NO_PROVIDER | undefined;
     } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
-    this.callers = new Callers(connection);
+    this.callers = new Callers(connection, options.standby);
     this.slack = new SlackService(this.requests, this.callers, options, connection.machine, log);
     this.app = new Hono<{ Bindings: Bindings }>()
       .get('/readyz', (context) => {

@@ -186,6 +186,12 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'protocol/wire': 'types',
     'gateway/net': ['client-addresses'],
   },
+  'gateway/standby': {
+    lib: 'all',
+    client: ['session/chat-session', 'text/sanitize'],
+    chat: ['values/', 'features/settings/quiet-hours'],
+    'gateway/channels': ['channel'],
+  },
   'gateway/outbox': {
     lib: 'all',
     client: ['session/', 'text/'],
@@ -292,6 +298,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'gateway/http': 'all',
     'gateway/channels': 'all',
     'gateway/outbox': 'all',
+    'gateway/standby': 'all',
     'gateway/multiplexer': 'all',
     'gateway/sign-in': 'all',
     'gateway/slack': ['ids'],

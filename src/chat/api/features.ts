@@ -12,6 +12,7 @@ import { people } from '../features/accounts/people';
 import { signOnSetup } from '../features/accounts/sign-on-setup';
 import { alerts } from '../features/alerts/alerts';
 import { diskEvents } from '../features/alerts/disk-events';
+import { gaps } from '../features/alerts/gaps';
 import { healthNotices } from '../features/alerts/health-notices';
 import { lockedOut } from '../features/alerts/locked-out';
 import { devices } from '../features/credentials/devices';
@@ -102,4 +103,5 @@ export const FEATURES = [
   paging,
   attempts,
   pagers,
+  gaps,
 ] as const;

@@ -12,9 +12,9 @@ import {
   MAX_ALERT_CARDS,
   MAX_ALERT_KEY_UNITS,
   MAX_ALERTS,
+  resolvesItself,
   Severity,
   SUMMARY_FACTOR,
-  TEST_KEY,
 } from '../values/alerts';
 import { VERSION_0_6 } from '../values/cluster';
 import { DEFAULT_EXPIRY_MINUTES, HOUR_MS, MAX_PAGED, PROMPT_PAGES } from '../values/limits';
@@ -63,7 +63,7 @@ export const TrackedAlerts = table('trackedAlerts', {
     dueAt: ({ dueAt }) => dueAt,
     unowned: (row) => (row.isFiring && !row.owner ? severityKey(row, row.severity) : undefined),
     owned: (row) => row.owner && severityKey(row, row.owner.severity),
-    ownedTest: ({ key, isFiring, owner }) => (key === TEST_KEY && isFiring && owner ? 1 : undefined),
+    answered: ({ key, isFiring, owner }) => (resolvesItself(key) && isFiring && owner ? 1 : undefined),
   },
   bounds: (limits) => ({ rows: MAX_ALERTS.ofAll + MAX_CARDS, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,

@@ -40,11 +40,17 @@ export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
  */
 export const SUMMARY_FACTOR = 1.25;
 /**
- * The keys of two alerts that no monitor reports. The first is that of a test alert, and of its card. The second stands
- * for all alerts of a webhook that could not be stored.
+ * The keys of three alerts that no monitor reports: a test alert, the alert about those that were refused during an outage
+ * (ADR 104), and the one that stands for all alerts of a webhook that exceed its limits.
  */
 export const TEST_KEY = 'synod-test';
+export const GAP_KEY = 'synod-gap';
 export const OVERFLOW_KEY = '';
+
+/** Whether an alert is resolved as soon as somebody owns it, because no monitor will report its end. */
+export function resolvesItself(key: string): boolean {
+  return key === TEST_KEY || key === GAP_KEY;
+}
 
 /** The key of an alert or a card in its table. `author` is a numeric ID, and `room` a room's key. */
 export function alertKey(author: number, room: string, key: string): string {

@@ -13,7 +13,8 @@ export type ChannelName = Of<typeof ChannelName>;
 
 /**
  * What a notification is about. A `message` is a mention, a direct message or any message of a room that its recipient
- * follows. A `dismissal` withdraws earlier notifications. A `code` confirms an e-mail address.
+ * follows. A `dismissal` withdraws earlier notifications. A `code` confirms an e-mail address. An `all-clear` says
+ * that the chat is back, and rings nobody.
  */
 export const NotificationKind = oneOf([
   'page',
@@ -24,6 +25,7 @@ export const NotificationKind = oneOf([
   'dismissal',
   'code',
   'invitation',
+  'all-clear',
 ]);
 export type NotificationKind = Of<typeof NotificationKind>;
 
@@ -38,6 +40,16 @@ export type NotificationKind = Of<typeof NotificationKind>;
  */
 export const AttemptResult = oneOf(['accepted', 'retry', 'rejected', 'ended', 'unavailable', 'skipped']);
 export type AttemptResult = Of<typeof AttemptResult>;
+
+export const PUSH_FORMS = ['web', 'irc', 'irc-redact'] as const;
+/** What a Web Push subscription has besides its endpoint. */
+export const PUSH_KEYS = {
+  /** The keys of RFC 8291, in base64url. */
+  p256dh: textTo(87),
+  auth: textTo(22),
+  /** The payload format: for the web app, for an IRC client, or for an IRC client that supports message deletion (REDACT). */
+  form: oneOf(PUSH_FORMS),
+};
 
 /** The properties in which channels differ. All other rules of the outbox apply to each of them alike. */
 export interface ChannelRules {

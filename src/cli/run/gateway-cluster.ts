@@ -31,6 +31,7 @@ import { Authenticator } from '../../gateway/sessions/authenticator';
 import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/sessions/cluster-connection';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
 import { Sealer } from '../../gateway/sessions/sealer';
+import { Standby } from '../../gateway/standby/standby';
 import { webService } from '../../gateway/web/web-connection';
 import { EXIT, ExitError } from '../../lib/exit';
 import { baseUrlOf } from '../../lib/format';
@@ -39,6 +40,7 @@ import { thisMachine } from '../../lib/machine';
 import { connectionTo, type Target } from '../chat/target';
 import { configOf, namesTo, tell } from '../common/context';
 import type { GatewayFlags } from './gateway';
+import { hostSideOf } from './gateway-standby';
 import { homeOf } from './host-parts';
 import { pagerOf } from './pagers';
 
@@ -67,20 +69,35 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     ? await Promise.all(config.pagers.map(async (one) => [one.service, await pagerOf(config, one)]))
     : [];
   const pageLinks = new PageLinks(sealer, thisMachine.clock);
-  const pushes = new OutboxSender({
-    connect: connectAsGateway(connection, secret),
-    vapid: vapidKeysOf(secret).publicKey,
+  const chatUrl = () => baseUrlOf(baseLink());
+  const sending = {
     channels: {
       'web-push': webPushOf(secret, url, name),
       mail: smtp && mailChannel(smtp, baseLink, thisMachine.clock),
       ...Object.fromEntries(pagers),
     },
-    derive: (purpose) => sealer.derive(purpose),
-    chatUrl: () => baseUrlOf(baseLink()),
+    derive: (purpose: string) => sealer.derive(purpose),
+    ...{ chatUrl, machine: thisMachine, log: logOf('gateway') },
+  };
+  const pushes = new OutboxSender({
+    ...sending,
+    connect: connectAsGateway(connection, secret),
+    vapid: vapidKeysOf(secret).publicKey,
     pageLinkOf: (page) => pageLinks.pathOf(page),
-    machine: thisMachine,
-    log: logOf('gateway'),
   });
+  const { ownUrl, ...hostSide } = hostSideOf(config, chatUrl, sealer, log);
+  const standby = new Standby({
+    ...sending,
+    ...hostSide,
+    delayMs: limits.gateway.standbyMs,
+    isServing: () => upstream.problem === '',
+    session: () => pushes.session,
+    urlOf: (link) => `${ownUrl()}${pageLinks.standbyPathOf(link)}`,
+  });
+  const openPageLink = (token: string) => {
+    const link = pageLinks.openStandby(token);
+    return link ? () => standby.answer(link) : pageLinks.open(token);
+  };
   const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));
   const irc = ircService({
     ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
@@ -121,7 +138,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
         singleSignOn,
         sessionOf: irc.sessionOf,
         gatewaySession,
-        openPageLink: (token) => pageLinks.open(token),
+        openPageLink,
+        standby,
       },
       log,
     );
@@ -133,7 +151,11 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     http,
     upstream,
     failed: upstream.keyRefused.promise.then(() => wrongKeyError(secret)),
-    close: () => Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]).then(() => gatewaySession.close()),
+    async close() {
+      await Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]);
+      standby.close();
+      gatewaySession.close();
+    },
   };
 }
 

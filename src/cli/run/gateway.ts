@@ -1,4 +1,4 @@
-/** `synod gateway`: serves IRC clients, browsers and HTTP clients. It is a single process without durable state. */
+/** `synod gateway`: serves IRC clients, browsers and HTTP clients. Its only durable state is its standby list. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkPagerSecrets } from '../../config/keys/channel-secrets';

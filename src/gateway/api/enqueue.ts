@@ -27,15 +27,18 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
   return callers.serve(routingKeyIn(decoded()) ?? fail('bad-request', NO_KEY), request, async (caller) => {
     const { limits, machine } = caller.connection;
     caller.hold(request, REQUEST_BYTES + body.length);
-    await caller.until('writable', request);
+    await caller.until(caller.stateForParsing, request);
     const key = keyOf(headers, caller);
     const newKey = key ?? hexOf(machine.randomBytes(16));
     // Parse the event in a single step, so that events with the same dedup key are posted in their order of arrival.
     const { report, dedupKey } = await caller.parse(request, () =>
       readEvent(Object(parseJson(decoded()) ?? fail('bad-request', NO_KEY)), newKey, limits.textBytes),
     );
-    request.markSubmitted();
-    orThrow(await caller.post({ type: 'alert', room: '', ...report }, key, () => caller.hashOf('body', body)));
+    const command = { type: 'alert', room: '', ...report } as const;
+    await caller.withAlerts(request, [command], async () => {
+      request.markSubmitted();
+      orThrow(await caller.post(command, key, () => caller.hashOf('body', body)));
+    });
     return answer(202, { status: 'success', message: 'Event processed', dedup_key: dedupKey });
   });
 }

@@ -37,7 +37,13 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const sender = senderOf(headers);
-  const body = await readBody(request, caller, MAX_WEBHOOK_BYTES, () => caller.joinLine(request));
+  const body = await readBody(
+    request,
+    caller,
+    MAX_WEBHOOK_BYTES,
+    () => caller.joinLine(request),
+    caller.stateForParsing,
+  );
   const form = isMultipart(request) ? await parseForm(request, caller, body) : undefined;
   const files = form?.files ?? [];
   const read = () =>
@@ -56,12 +62,15 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const digest = key ? caller.hashOf('body', ...content) : '';
   if (files.length === 0) {
     const { commands } = message;
-    const ack = await (commands.length > 0
-      ? postAll(request, caller, commands, key, digest).then(orThrow)
-      : postHeartbeat(request, caller));
+    const ack = await caller.withAlerts(request, commands, () =>
+      commands.length > 0
+        ? postAll(request, caller, commands, key, digest).then(orThrow)
+        : postHeartbeat(request, caller),
+    );
     const isUrgent = message.kind === 'urgent';
     return confirmation(request, caller, text, ack, isUrgent ? await pagedHeader(caller, ack.position) : {});
   }
+  await caller.until('writable', request);
   const stored: CommandOf<'share'>[] = [];
   try {
     const commands = await storeFiles(request, caller, text, files, stored);

@@ -12,7 +12,7 @@ export interface PageContent {
   readonly links: readonly { readonly title: string; readonly url: string }[];
   /** Opens the message in the chat. */
   readonly url: string;
-  /** A POST to it acknowledges the page, and a GET shows a button that does. */
+  /** A POST to it acknowledges the page, and a GET shows a button that does. It is '' in an all-clear. */
   readonly acknowledgeUrl: string;
 }
 
@@ -22,7 +22,7 @@ export interface Notification extends Omit<DueNotification, 'page'> {
   readonly pageId: string;
   /** The same only for the attempts at one repetition or dismissal. A dismissal has that of the last repetition, and `-over`. */
   readonly stepId: string;
-  /** Set for a page, and for the test of a pager. */
+  /** Set for a page, an all-clear, and the test of a pager. */
   readonly page?: PageContent | undefined;
   /** Why this person is paged, for a channel that words a page itself. */
   readonly reason?: string | undefined;

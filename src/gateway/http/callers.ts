@@ -9,7 +9,10 @@
 import { createHmac } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PlainCommand } from '../../chat/api/commands';
+import type { AlertReport } from '../../chat/values/alerts';
+import { hashOfCode, hashOfKey, lookupIdOf } from '../../chat/values/codes';
 import { MAX_KEEP_MS } from '../../chat/values/limits';
+import type { StandbyWebhook } from '../../chat/values/standby';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
@@ -17,6 +20,7 @@ import { identityOfToken, parseToken } from '../../config/keys/token';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
 import { Timer } from '../../lib/machine';
+import { keyText } from '../../lib/signer';
 import { ticketBytes, ticketForAllFiles } from '../../protocol/wire/ticket';
 import type { ClusterConnection } from '../sessions/cluster-connection';
 import { LoginThrottle } from '../sessions/login-throttle';
@@ -68,6 +72,17 @@ interface Budgets {
   readonly unauthenticated: FairBudget<PendingRequest>;
 }
 
+/** What takes note of the alerts that the cluster cannot store (gateway/standby). */
+export interface AlertWatcher {
+  webhookWith(secretIds: readonly string[]): StandbyWebhook | undefined;
+  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean) => void;
+}
+
+/** The IDs under which a standby list may have a secret. The log has the hash of a token's secret, or of its key (ADR 97). */
+function secretIdsOf(secret: string): readonly string[] {
+  return [hashOfCode(secret), hashOfKey(keyText(identityOfToken(secret).signer.key))].map(lookupIdOf);
+}
+
 export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | undefined {
   return /^bearer +(\S+)$/i.exec(authorization)?.[1];
 }
@@ -78,7 +93,10 @@ export class Callers {
   private readonly refusedUntilMs = new Map<string, number>();
   private readonly throttle = new LoginThrottle();
 
-  constructor(private readonly connection: ClusterConnection) {
+  constructor(
+    private readonly connection: ClusterConnection,
+    private readonly standby?: AlertWatcher,
+  ) {
     this.budgets = {
       work: new WorkBudgets(connection.machine),
       pacer: new Pacer(connection.machine),
@@ -123,10 +141,19 @@ export class Callers {
     const nowMs = () => connection.machine.clock.monotonicMs();
     if (nowMs() < (refusedUntilMs.get(secret) ?? 0)) throw new HttpError(BAD_TOKEN);
     if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway has reached its limit of API tokens in use');
-    if (!throttle.mayTry(secret, address, nowMs()))
+    // The standby list vouches for the secret of a paging webhook, also while the servers cannot.
+    const isListed = this.standby?.webhookWith(secretIdsOf(secret)) !== undefined;
+    if (!isListed && !throttle.mayTry(secret, address, nowMs()))
       throw tooMany('too many unknown tokens were tried from your IP address');
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
-    const caller = new Caller(secret, connection, this.budgets, throttle.knows(secret), forget);
+    const caller = new Caller(
+      secret,
+      connection,
+      this.budgets,
+      isListed || throttle.knows(secret),
+      forget,
+      this.standby,
+    );
     bySecret.set(secret, caller);
     void caller.session.opened.then(({ type }) => type === 'welcome' && throttle.onOutcome(secret, address, true));
     void caller.session.ended.then(({ code }) => {
@@ -159,6 +186,7 @@ export class Caller {
   private readonly waiting = new Set<() => void>();
   private readonly identity: ReturnType<typeof identityOfToken>;
   private readonly idle: Timer;
+  private readonly secretIds: readonly string[];
   private usedMs = 0;
 
   /**
@@ -171,7 +199,9 @@ export class Caller {
     private readonly budgets: Budgets,
     public isValid: boolean,
     private readonly onEnd: () => void,
+    private readonly standby?: AlertWatcher,
   ) {
+    this.secretIds = secretIdsOf(secret);
     this.identity = identityOfToken(secret);
     this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
     this.idle = new Timer(connection.machine, () => {
@@ -305,6 +335,35 @@ export class Caller {
       const { promise: changed, resolve: wake } = deferred();
       this.waiting.add(wake);
       await request.wait(changed).finally(() => this.waiting.delete(wake));
+    }
+  }
+
+  /** The state that a request must wait for before it is parsed. A paging webhook's alerts are read also without a majority. */
+  get stateForParsing(): 'valid' | 'writable' {
+    return this.standby?.webhookWith(this.secretIds) ? 'valid' : 'writable';
+  }
+
+  /**
+   * Waits until the session can post, and then runs `post`, which stores these commands. If that takes long or fails because
+   * there is no majority, the gateway pages for their alerts by itself.
+   * @throws HttpError
+   */
+  async withAlerts<Result>(request: PendingRequest, commands: readonly PlainCommand[], post: () => Promise<Result>) {
+    const webhook = this.standby?.webhookWith(this.secretIds);
+    const end =
+      webhook &&
+      this.standby?.watch(
+        webhook,
+        commands.filter((one) => one.type === 'alert'),
+      );
+    let isStored = false;
+    try {
+      await this.until('writable', request);
+      const result = await post();
+      isStored = true;
+      return result;
+    } finally {
+      end?.(isStored);
     }
   }
 

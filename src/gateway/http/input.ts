@@ -82,6 +82,7 @@ export function encodingOf({ http: { incoming } }: PendingRequest): string {
 /**
  * Reads the body of a command within the caller's budget, waits until the caller can write, and decompresses the body.
  * @param onArrival called as soon as the whole body is there
+ * @param state what to wait for instead, if the body must be read also without a majority
  * @throws HttpError 408, 413, 415, 429 and those of `Caller.until`; SchemaError
  */
 export async function readBody(
@@ -89,6 +90,7 @@ export async function readBody(
   caller: Caller,
   maxBodyBytes = MAX_BODY_BYTES,
   onArrival?: () => void,
+  state: 'valid' | 'writable' = 'writable',
 ): Promise<Buffer> {
   const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : maxBodyBytes;
   const hold = (bytes: number) => {
@@ -104,7 +106,7 @@ export async function readBody(
   request.setTimeout(BODY_MS, TOO_SLOW);
   const sent = await request.wait(receive(request, declared, hold));
   onArrival?.();
-  await caller.until('writable', request);
+  await caller.until(state, request);
   const encoding = encodingOf(request);
   if (encoding === '') return sent;
   const body = await caller.parse(request, () => decompress(sent, encoding, maxBytes));

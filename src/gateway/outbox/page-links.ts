@@ -5,10 +5,12 @@
 
 import { DAY_MS } from '../../chat/values/limits';
 import type { PageReference } from '../../chat/values/outbox';
+import type { StandbyLink } from '../../chat/values/standby';
 import type { Machine } from '../../lib/machine';
 import type { Sealer } from '../sessions/sealer';
 
 const PURPOSE = 'page link';
+const STANDBY_PURPOSE = 'standby link';
 /** Each repetition of a page has a new link, so a link need only last until its recipient wakes up. */
 const VALID_MS = DAY_MS;
 
@@ -24,6 +26,15 @@ export class PageLinks {
   pathOf({ method, room, index, revision }: PageReference): string {
     const sealed: Sealed = [method, room, index, revision, Math.ceil((this.clock.wallMs() + VALID_MS) / 1000)];
     return `ack/${this.sealer.seal(PURPOSE, sealed)}`;
+  }
+
+  /** Returns the path of the link in a page that a gateway sends without a majority. It ends with that outage. */
+  standbyPathOf(link: StandbyLink): string {
+    return `ack/${this.sealer.seal(STANDBY_PURPOSE, link)}`;
+  }
+
+  openStandby(token: string): StandbyLink | undefined {
+    return this.sealer.open<StandbyLink>(STANDBY_PURPOSE, token);
   }
 
   /** @returns undefined if the token is forged, damaged or has expired */

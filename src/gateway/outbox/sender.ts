@@ -70,6 +70,7 @@ export class OutboxSender {
   /** Whether another poll is needed, because something changed after the last poll was sent. */
   private isStale = false;
   private isSending = false;
+  private isUpgraded = false;
   private cancelRetry: Cancel = () => {};
   private cancelQuery: Cancel = () => {};
   private sentMs = Number.NEGATIVE_INFINITY;
@@ -87,6 +88,11 @@ export class OutboxSender {
       },
     );
     this.open();
+  }
+
+  /** The sender's session, for other work of the gateway; undefined while it has none, or until all servers are upgraded. */
+  get session(): ChatSession | undefined {
+    return this.isUpgraded ? this.connection?.session : undefined;
   }
 
   get vapid(): string {
@@ -190,6 +196,7 @@ export class OutboxSender {
     const { vapid, log } = this.options;
     const { sender } = statusOf(answer, 'web-push');
     this.isInUse = answer.isInUse;
+    this.isUpgraded = !isOld;
     this.receipts.update(answer.receipts);
     for (const id of answer.obsolete) this.inFlight.get(id)?.attempt.abort();
     for (const notification of answer.due) void this.attempt(session, notification, isOld);

@@ -15,8 +15,11 @@ import { orThrow, respond, statusOf, tooMany } from '../http/responses';
 import type { Bindings } from '../http/server';
 import type { GatewaySession } from '../sessions/gateway-session';
 
-/** Returns what a link's token may acknowledge; undefined if the token is not valid. */
-export type OpenPageLink = (token: string) => PageReference | undefined;
+/**
+ * Returns what a link's token may acknowledge; undefined if the token is not valid. For a page that a gateway has sent without
+ * a majority (ADR 104), it returns the function that takes the answer, and that tells whether this gateway knows the page.
+ */
+export type OpenPageLink = (token: string) => PageReference | (() => boolean) | undefined;
 
 /** Each POST becomes a log entry of the gateway, so the links of one contact method are limited to this rate. */
 const POSTS = { perSecond: 1, burst: 10 };
@@ -44,6 +47,12 @@ const button = (label: string) => `<form method="post"><button>${label}</button>
 
 function invalidLink(): Response {
   return page(410, 'This link is not valid', '<p>It has expired, or is incomplete. Nothing was acknowledged.</p>');
+}
+
+function standbyAnswer(isKnown: boolean): Response {
+  if (isKnown)
+    return page(200, 'Acknowledged', '<p>This host does not repeat the page. A new alert pages you again.</p>');
+  return page(409, 'Nothing to acknowledge here', '<p>The chat is back, or another host has sent this page.</p>');
 }
 
 function failure({ code }: Problem): Response {
@@ -89,6 +98,7 @@ export function pageLinkRoutes(
         async (request) => {
           const reference = open(req.param('token'));
           if (!reference) return invalidLink();
+          if (typeof reference === 'function') return standbyAnswer(reference());
           if (!isWithinRate(reference)) throw tooMany('this link was used too often');
           request.setTimeout();
           request.markSubmitted();

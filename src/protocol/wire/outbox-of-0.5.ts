@@ -5,9 +5,9 @@
  */
 
 import type { Command, CommandOf } from '../../chat/api/commands';
-import { Address, MAX_NOTIFICATIONS, PUSH_KEYS } from '../../chat/features/outbox/contact-methods';
+import { Address, MAX_NOTIFICATIONS } from '../../chat/features/outbox/contact-methods';
 import { storedDetails } from '../../chat/values/notified';
-import { CHANNELS, type NotificationKind } from '../../chat/values/outbox';
+import { CHANNELS, type NotificationKind, PUSH_KEYS } from '../../chat/values/outbox';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 import {

@@ -1,8 +1,8 @@
 /** The messages with which a gateway asks a server for the notifications to send (ADR 101). */
 
-import { Address, MAX_NOTIFICATIONS, NOTIFIED_MESSAGE, PUSH_KEYS } from '../../chat/features/outbox/contact-methods';
+import { Address, MAX_NOTIFICATIONS, NOTIFIED_MESSAGE } from '../../chat/features/outbox/contact-methods';
 import { NEW_NOTIFICATION, QueueEntry } from '../../chat/features/outbox/queue';
-import { ChannelName, NotificationKind, PAGE_REFERENCE, Receipt } from '../../chat/values/outbox';
+import { ChannelName, NotificationKind, PAGE_REFERENCE, PUSH_KEYS, Receipt } from '../../chat/values/outbox';
 import { count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../../lib/schema';
 import { WireRuns } from './events';
 

@@ -37,7 +37,7 @@ const balancers = [{ id: 1, clients: 'tcp://127.0.0.1:1', servers: 'tcp://127.0.
 test('every valid configuration gives consistent limits above 0', () => {
   fc.assert(
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
-      for (const part of Object.values(limitsOf(timeouts, limits))) {
+      for (const part of Object.values(limitsOf({ ...DEFAULT_TIMEOUTS, ...timeouts }, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
           // These limits may be 0, which means for example that only admins can invite, or that nobody can send files.
           assert.ok(/^(.*PerMember|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0, name);
@@ -56,7 +56,7 @@ test('the default limits are consistent, and equal the limits that a client uses
 });
 
 test('the lowest and the highest settings give consistent limits', () => {
-  const min = { electionTimeoutMs: 200 };
+  const min = { ...DEFAULT_TIMEOUTS, electionTimeoutMs: 200 };
   const max = mapLimits(([, max]) => max);
   const { server, balancer } = limitsOf(min, max);
   expect(server.beatMs).toBeLessThanOrEqual(balancer.deadAfterMs / 2);

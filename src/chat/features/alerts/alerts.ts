@@ -40,7 +40,7 @@ import { byImportance, highestSeverity, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
-import { acknowledgedTests, endTest, testAlert } from './test-alerts';
+import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
 
 // ---- Reporting and resolving --------------------------------------------------------------------------------------
 
@@ -299,7 +299,7 @@ function runTimedWork(application: Application): void {
     if (application.work.isSpent) application.cleanUp = 'partial';
     else if (card.held) pageOrHold(application, card, card.held);
   }
-  for (const test of acknowledgedTests(application.state)) endTest(application, test);
+  for (const alert of answeredAlerts(application.state)) resolveAnswered(application, alert);
   alertAboutUnreachable(application);
 }
 
@@ -316,7 +316,7 @@ export const alerts = feature({
     order: 6,
     isDue: (state, now) =>
       isLookDue(state, now) ||
-      [dueSummaries, dueEscalations, acknowledgedTests, unreachableChanges].some((due) => due(state, now).length > 0),
+      [dueSummaries, dueEscalations, answeredAlerts, unreachableChanges].some((due) => due(state, now).length > 0),
     run: runTimedWork,
   },
 });

@@ -23,8 +23,8 @@ import {
   MAX_ALERT_LABEL_UNITS,
   MAX_ALERTS,
   OVERFLOW_KEY,
+  resolvesItself,
   SUMMARY_FACTOR,
-  TEST_KEY,
   textOfReport,
 } from '../../values/alerts';
 import { movedMentions } from '../../values/cards';
@@ -341,7 +341,7 @@ class ReportReader {
     const isFull = cards.size >= shareOfAll(state, author.number, MAX_ALERT_CARDS);
     if (isFull || usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne) return false;
     // On the summary card, a test alert would wait for that card's next page, and acknowledging it would cover real alerts.
-    if (cardKey === TEST_KEY && state.isEnabled(VERSION_0_6)) return true;
+    if (resolvesItself(cardKey) && state.isEnabled(VERSION_0_6)) return true;
     const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }

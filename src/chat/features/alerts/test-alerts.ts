@@ -44,14 +44,15 @@ const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request
 
 export const testAlert = { ...test, since: VERSION_0_6 };
 
-export function acknowledgedTests(state: ChatState): readonly TrackedAlert[] {
-  const tests = state.table(TrackedAlerts).find('ownedTest', 1);
+/** The alerts that are to be resolved now, because they resolve themselves and somebody owns them. */
+export function answeredAlerts(state: ChatState): readonly TrackedAlert[] {
+  const tests = state.table(TrackedAlerts).find('answered', 1);
   return tests.sort((a, b) => a.raised.revision - b.raised.revision);
 }
 
-export function endTest(application: Application, alert: TrackedAlert): void {
-  const { author, room, severity } = alert;
-  const alerts = [{ key: TEST_KEY, state: 'resolved', severity, label: '' }] as const;
+export function resolveAnswered(application: Application, alert: TrackedAlert): void {
+  const { author, room, key, severity } = alert;
+  const alerts = [{ key, state: 'resolved', severity, label: '' }] as const;
   const sender = withoutCommand(senderName(application.state, author), author);
   applyReport(application, sender, room, { alerts, urgent: false });
 }

@@ -26,7 +26,7 @@ import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type MessageId, messageKey } from '../../state/table';
 import { asPerson } from '../../values/actor';
-import { TEST_KEY } from '../../values/alerts';
+import { resolvesItself } from '../../values/alerts';
 import { roomLabel } from '../../values/names';
 import { refuse } from '../../values/refusals';
 import { settle } from '../notifications/inbox';
@@ -84,7 +84,7 @@ export function own(application: Application, person: Person, shown: readonly Tr
   takeOwnership(state, alerts, owner);
   reviewAlerts(application, alerts, { ...owner, severity: 'info' });
   // The sweep resolves a test alert that has an owner. Asking for it now spares the tester the wait.
-  if (alerts.some(({ key }) => key === TEST_KEY)) application.cleanUp = 'partial';
+  if (alerts.some(({ key }) => resolvesItself(key))) application.cleanUp = 'partial';
 }
 
 /**

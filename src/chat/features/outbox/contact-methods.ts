@@ -11,7 +11,7 @@ import type { ChatState } from '../../state/state';
 import { singleRow, type Tables, table } from '../../state/table';
 import { NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE } from '../../values/limits';
-import { CHANNELS, type ChannelName, type ChannelRules } from '../../values/outbox';
+import { CHANNELS, type ChannelName, type ChannelRules, PUSH_FORMS, PUSH_KEYS } from '../../values/outbox';
 import { PAGER_SERVICE_NAMES } from '../../values/pager-services';
 import { Settings } from '../settings/settings';
 
@@ -25,16 +25,6 @@ export const MAX_METHODS_OF_ONE = MAX_CONTACT_METHODS_OF_ONE + 1 + 2 * PAGER_SER
 
 /** The longest address is the endpoint URL of a push subscription. */
 export const Address = textTo(1024);
-
-const PUSH_FORMS = ['web', 'irc', 'irc-redact'] as const;
-/** What a Web Push subscription has besides its endpoint. */
-export const PUSH_KEYS = {
-  /** The keys of RFC 8291, in base64url. */
-  p256dh: textTo(87),
-  auth: textTo(22),
-  /** The payload format: for the web app, for an IRC client, or for an IRC client that supports message deletion (REDACT). */
-  form: oneOf(PUSH_FORMS),
-};
 
 /** Identifies a message that notifies somebody. `room`: the room's key. */
 export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };

@@ -14,6 +14,7 @@ import type { ChatState } from '../../state/state';
 import { VERSION_0_5 } from '../../values/cluster';
 import { type PersonKey, SessionId } from '../../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE } from '../../values/limits';
+import { PUSH_KEYS } from '../../values/outbox';
 import { refuse } from '../../values/refusals';
 import {
   Address,
@@ -23,7 +24,6 @@ import {
   isPushForm,
   MAX_CONTACT_METHODS,
   newContactMethod,
-  PUSH_KEYS,
   PushSender,
   setContactMethods,
   updateContactMethod,

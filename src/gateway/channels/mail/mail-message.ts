@@ -56,6 +56,7 @@ export function mailMessage(mail: Notification, baseLink: string): MailMessage |
   if (!first) return undefined;
   const footer = `-- \nYou get this mail as ${nick}. To change that, open Notifications at ${url}`;
   if (kind === 'test') return written(first.tag, `Test from the chat at ${host}`, 'Mail reaches you.', footer);
+  if (kind === 'all-clear' && page) return written(mail.stepId, page.title, page.text, page.url, footer);
   const entries = notes.map(({ title, body, link }) => [title, body, `${url}#${link}`].filter(Boolean).join('\n'));
   if (kind !== 'page') {
     const subject = `${counted(notes.length, 'unread message')} in the chat at ${host}`;

@@ -11,6 +11,7 @@ import type { Channel, Notification, Outcome, PageContent } from '../channel';
 import { type Answer, isSuccess, PagerClient, type PagerOptions, type Request } from '../pager-client';
 
 const HIGHEST_PRIORITY = 5;
+const DEFAULT_PRIORITY = 3;
 const MAX_TEXT_BYTES = 4095;
 /** ntfy's limit for the whole request, with all escapes and buttons. */
 const MAX_JSON_BYTES = 8192;
@@ -80,11 +81,11 @@ function messageOf(topic: string, sequenceId: string, page: PageContent): string
     JSON.stringify({
       topic,
       sequence_id: sequenceId,
-      priority: HIGHEST_PRIORITY,
+      priority: page.acknowledgeUrl ? HIGHEST_PRIORITY : DEFAULT_PRIORITY,
       title: clipped(page.title, MAX_TITLE_UNITS),
       message,
       click: page.url,
-      actions: [acknowledge, ...links].slice(0, MAX_ACTIONS),
+      actions: [...(page.acknowledgeUrl ? [acknowledge] : []), ...links].slice(0, MAX_ACTIONS),
     });
   const text = shorten(page.text, MAX_TEXT_BYTES);
   const excessBytes = utf8Length(jsonWith(text)) - MAX_JSON_BYTES;

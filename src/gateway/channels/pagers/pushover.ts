@@ -69,12 +69,15 @@ export function createChannel(options: PagerOptions): Channel {
     // Without this, each repetition would add its own series of alarms.
     const cancelled = await request(`/1/receipts/cancel_by_tag/${pageId}.json`, {}, signal);
     if (!page) return outcomeOf(cancelled);
-    const message = {
-      user: address,
+    const emergency = {
       priority: String(EMERGENCY_PRIORITY),
       retry: String(RETRY_SECONDS),
       expire: String(EXPIRE_SECONDS[kind === 'test' ? 'test' : 'page']),
       tags: pageId,
+    };
+    const message = {
+      user: address,
+      ...(kind !== 'all-clear' && emergency),
       title: clipped(page.title, MAX_UNITS.title),
       message: textOf(page),
       ...(page.url.length <= MAX_UNITS.url && { url: page.url, url_title: 'Open in the chat' }),

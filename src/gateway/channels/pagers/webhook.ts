@@ -26,12 +26,12 @@ export function createChannel(options: PagerOptions): Channel {
     // Receivers refuse an old signature, so each attempt is signed anew. Its ID stays, so that they can drop duplicates.
     const now = toDate(options.machine.clock.wallMs());
     const body = JSON.stringify({
-      type: page ? (kind === 'test' ? 'test' : 'page') : 'over',
+      type: page ? kind : 'over',
       timestamp: now,
       person: nick,
       address,
       page: { id: pageId, title: page?.title, text: page?.text, links: page?.links, url: page?.url },
-      acknowledgeUrl: page?.acknowledgeUrl,
+      acknowledgeUrl: page?.acknowledgeUrl || undefined,
     });
     const headers = {
       'content-type': 'application/json',

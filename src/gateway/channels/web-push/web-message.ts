@@ -28,7 +28,7 @@ export function messageOf({ messages }: Notification): MessageEvent | undefined 
 /** Adds to the note of a page why this person gets it, and the means to acknowledge it. */
 function withPage(note: Note, { page, reason }: Notification): Note {
   const body = reason ? `${note.body}\n${clipped(reason, REASON_UNITS)}` : note.body;
-  return { ...note, body, pageToken: page?.acknowledgeUrl.split('/').at(-1) };
+  return { ...note, body, pageToken: page?.acknowledgeUrl.split('/').at(-1) || undefined };
 }
 
 export function webMessage(push: Notification): PushMessage {

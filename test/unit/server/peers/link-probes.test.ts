@@ -1,12 +1,12 @@
 /** Tests when a server probes whether its links to other servers can carry large packets. */
-import { DEFAULT_LIMITS, limitsOf } from '../../../../src/config/limits';
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../../src/config/limits';
 import { LinkProbes } from '../../../../src/server/peers/link-probes';
 import type { ServerContext } from '../../../../src/server/state/context';
 
 function server({ electionTimeoutMs = 400 } = {}) {
   let nowMs = 0;
   const send = jest.fn();
-  const options = { limits: limitsOf({ electionTimeoutMs }, DEFAULT_LIMITS) };
+  const options = { limits: limitsOf({ ...DEFAULT_TIMEOUTS, electionTimeoutMs }, DEFAULT_LIMITS) };
   const context = { nowMs: () => nowMs, send, options };
   const probes = new LinkProbes(context as unknown as ServerContext);
   /** Advances the clock. @returns the number of seconds in which the server probed, and how often it announced a probe to peers */

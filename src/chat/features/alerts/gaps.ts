@@ -1,0 +1,173 @@
+/**
+ * Tells the chat afterwards of a *gap*: a time in which a gateway reached no majority, and so refused the monitors' requests
+ * (ADR 104). The reports of several gateways are collected for a moment, so that they become one message.
+ */
+
+import { counted, formatDuration, toDate } from '../../../lib/format';
+import { count, listOf, type Of, optional, record } from '../../../lib/schema';
+import type { Application } from '../../rules/application';
+import { feature, gatewayCommand, type Now, type Result } from '../../rules/feature';
+import { tellAdmins } from '../../rules/notices';
+import { pagingRoomsOf, senderName, trustedGroupOf } from '../../rules/paging-rights';
+import { AlertGroups, Alerts } from '../../state/alerts';
+import { TrackedAlerts } from '../../state/paging';
+import type { Person } from '../../state/people';
+import type { Room } from '../../state/rooms';
+import type { ChatState } from '../../state/state';
+import { table } from '../../state/table';
+import { alertKey, GAP_KEY } from '../../values/alerts';
+import { maxCardBytes } from '../../values/cards';
+import { MAX_MEMBERS, VERSION_0_6 } from '../../values/cluster';
+import { withoutCommand } from '../../values/ids';
+import { NOTICE_SENDER_NICK } from '../../values/names';
+import { GAP_REPORT, type GapAlert, HostName, MAX_GAP_ALERTS } from '../../values/standby';
+import { shorten } from '../../values/text';
+import { whyUnableToReport } from '../on-call/coverage';
+import { standbyList } from '../on-call/standby-list';
+import { applyReport, refuseOneMoreRoom } from './reports';
+
+/** How long the first report waits for those of the other gateways, and for the monitors that send their alerts again. */
+const COLLECT_MS = 15_000;
+
+/**
+ * `postAt` is when the row is posted, on the log's monotonic clock. The row of the author 0 then stays without it, to
+ * recognize a late report of the same gap.
+ */
+const Gap = record({ ...GAP_REPORT, hosts: listOf(HostName, MAX_MEMBERS), postAt: optional(count) });
+type Gap = Of<typeof Gap>;
+
+export const Gaps = table('gapReports', {
+  row: Gap,
+  key: ({ author }) => String(author),
+  indexes: { author: ({ author }) => author, waiting: ({ postAt }) => (postAt === undefined ? undefined : 1) },
+  bounds: (limits) => ({ rows: limits.people + 1 }),
+  deleteOn: { personErased: ['author'], personForgotten: ['author'] },
+  since: VERSION_0_6,
+});
+
+const reportGap = gatewayCommand('report-gap', { host: HostName, ...GAP_REPORT }, (application, report): Result => {
+  const { state, monotonicTime } = application;
+  const { host, author, from, to } = report;
+  const gaps = state.table(Gaps);
+  const stored = gaps.get(String(author));
+  const isPosted = stored && stored.postAt === undefined && from <= stored.to && stored.from <= to;
+  if (isPosted || (author > 0 && !state.personNumbered(author))) return;
+  const before = stored?.postAt === undefined ? undefined : stored;
+  // An alert that one gateway has had answered needs no page because another has not.
+  const merged = new Map(before?.refused.map((one) => [one.key, one]));
+  for (const one of report.refused)
+    merged.set(one.key, { ...one, isUnanswered: one.isUnanswered && merged.get(one.key)?.isUnanswered !== false });
+  const alerts = [...merged.values()].sort((a, b) => Number(b.isUnanswered) - Number(a.isUnanswered));
+  gaps.put({
+    author,
+    from: Math.min(from, before?.from ?? from),
+    to: Math.max(to, before?.to ?? to),
+    hosts: [...new Set([...(before?.hosts ?? []), host])].sort().slice(0, MAX_MEMBERS),
+    refused: alerts.slice(0, MAX_GAP_ALERTS),
+    total: Math.max(report.total, before?.total ?? 0, alerts.length),
+    hasMoreUnanswered: [
+      report.hasMoreUnanswered,
+      before?.hasMoreUnanswered,
+      alerts[MAX_GAP_ALERTS]?.isUnanswered,
+    ].includes(true),
+    postAt: before?.postAt ?? monotonicTime + COLLECT_MS,
+  });
+});
+
+function isDue(state: ChatState, { monotonicTime }: Now): boolean {
+  return state
+    .table(Gaps)
+    .find('waiting', 1)
+    .some(({ postAt = 0 }) => postAt <= monotonicTime);
+}
+
+/** Whether a monitor has sent an alert again, and the chat has taken it, since the gap in which it was refused. */
+function hasArrived(state: ChatState, { author, from }: Gap, room: Room, { key, isFiring }: GapAlert): boolean {
+  const alert = state.table(Alerts).get(alertKey(author, room.key, key));
+  return alert !== undefined && alert.lastAt >= from && (isFiring || alert.state !== 'firing');
+}
+
+/** Lists a webhook's refused alerts. The titles are in code spans, because they are a monitor's text and not Markdown. */
+function linesOf(state: ChatState, gap: Gap, room: Room): readonly string[] {
+  const lines = gap.refused.map((alert) => {
+    const fate = hasArrived(state, gap, room, alert)
+      ? 'has arrived since'
+      : alert.isFiring
+        ? 'not stored'
+        : 'resolved; not stored';
+    return `- \`${alert.title.replace(/[`\s]/g, ' ').trim() || alert.key.replace(/[`\s]/g, ' ')}\`: ${fate}`;
+  });
+  return [...lines, ...(gap.total > lines.length ? [`- and ${gap.total - lines.length} more`] : [])];
+}
+
+function formatTime(time: number): string {
+  return toDate(time).toISOString().slice(0, 16).replace('T', ' ');
+}
+
+/** Posts the collected reports: one message in each room of a paging webhook, and one without titles to the admins. */
+function postGap(application: Application): void {
+  const { state } = application;
+  if (!isDue(state, application)) return;
+  const gaps = state.table(Gaps);
+  const reports = gaps.find('waiting', 1).sort((a, b) => a.author - b.author);
+  const from = Math.min(...reports.map((one) => one.from));
+  const to = Math.max(...reports.map((one) => one.to));
+  const hosts = [...new Set(reports.flatMap((one) => one.hosts))].sort().slice(0, MAX_MEMBERS);
+  gaps.deleteAll(reports);
+  gaps.put({ author: 0, from, to, hosts, refused: [], total: 0, hasMoreUnanswered: false });
+
+  const when = `from ${formatTime(from)} to ${formatTime(to)} UTC (${formatDuration(to - from)})`;
+  const head = `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.`;
+  const paging = state
+    .table(AlertGroups)
+    .rows()
+    .flatMap(({ author }) => (author > 0 && trustedGroupOf(state, author) ? author : []));
+  const rooms = new Set(
+    [...paging, ...reports.map(({ author }) => author).filter(Boolean)].flatMap((one) =>
+      pagingRoomsOf(state, one).slice(0, 1),
+    ),
+  );
+  for (const room of [...rooms].sort((a, b) => a.id - b.id)) {
+    const own = reports.filter(({ author, total }) => total > 0 && pagingRoomsOf(state, author)[0]?.key === room.key);
+    const lists = own.map((gap) =>
+      [`Refused alerts of ${senderName(state, gap.author)}:`, ...linesOf(state, gap, room)].join('\n'),
+    );
+    const text = shorten([head, ...lists].join('\n\n'), state.limits.textBytes);
+    application.addEvent(room, withoutCommand(NOTICE_SENDER_NICK), { kind: 'message', text, bot: true });
+    for (const gap of own) pageForUnanswered(application, gap, room);
+  }
+  const total = reports.reduce((sum, one) => sum + one.total, 0);
+  tellAdmins(application, total > 0 ? `${head} It refused ${counted(total, 'alert')}; their rooms list them.` : head);
+}
+
+/** Pages for the refused alerts that nobody has answered, with one alert of their webhook that ends when it is acknowledged. */
+function pageForUnanswered(application: Application, gap: Gap, room: Room): void {
+  const { state } = application;
+  const { author, hasMoreUnanswered } = gap;
+  const missed = gap.refused.filter((one) => one.isUnanswered && !hasArrived(state, gap, room, one));
+  // If all listed alerts have arrived since, their monitor sends again, and so the others will arrive too.
+  const isMoreMissed = hasMoreUnanswered && !gap.refused.every((one) => hasArrived(state, gap, room, one));
+  const webhook = state.personNumbered(author) as Person;
+  const rule = state.table(AlertGroups).get(String(author));
+  if ((missed.length === 0 && !isMoreMissed) || !rule) return;
+  if (whyUnableToReport(state, author) || refuseOneMoreRoom(state, webhook, room.key)) return;
+  // Each gap pages, also if the alert about the last one has just been acknowledged.
+  const key = alertKey(author, room.key, GAP_KEY);
+  if (!state.table(TrackedAlerts).get(key)?.isFiring) state.table(TrackedAlerts).delete(key);
+  const title = `Not stored: ${missed[0]?.title ?? 'further alerts'}${missed.length > 1 || isMoreMissed ? ', and more' : ''}`;
+  const advice =
+    'The chat refused this during an outage, and the monitor has not sent it again. Look at the monitor, and then acknowledge.';
+  const alerts = [{ key: GAP_KEY, state: 'firing', severity: rule.severity, label: '' }] as const;
+  const card = {
+    title: shorten(title, maxCardBytes(state.limits) / 2),
+    text: shorten(advice, maxCardBytes(state.limits) / 2),
+  };
+  applyReport(application, withoutCommand(webhook.nick, author), room.key, { alerts, card, urgent: false });
+}
+
+export const gaps = feature({
+  commands: [{ ...reportGap, since: VERSION_0_6 }],
+  queries: [standbyList],
+  tables: [Gaps],
+  timedWork: { order: 9, isDue, run: postGap },
+});

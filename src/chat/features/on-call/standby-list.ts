@@ -1,0 +1,114 @@
+/** Builds the list from which a gateway pages while it reaches no majority (ADR 104). It follows the coverage of the trusted webhooks. */
+
+import { sha256 } from '#crypto';
+import { text } from '../../../lib/schema';
+import { query } from '../../rules/feature';
+import { pagingRoomsOf, trustedGroupOf } from '../../rules/paging-rights';
+import { isLockedOut } from '../../rules/visibility';
+import { AlertGroups } from '../../state/alerts';
+import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
+import type { Person } from '../../state/people';
+import type { ChatState } from '../../state/state';
+import { VERSION_0_6 } from '../../values/cluster';
+import { lookupIdOf } from '../../values/codes';
+import { MAX_PAGED } from '../../values/limits';
+import { STANDBY_LIST, type StandbyLevel, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
+import { channelOf, isPushForm } from '../outbox/contact-methods';
+import { MailService } from '../outbox/mail-state';
+import { confirmedMethodsOf } from '../outbox/pager-state';
+import { Settings } from '../settings/settings';
+import { isPaged, levelsOf, reachesSomebody } from './coverage';
+
+/** These bounds keep the list within one answer. An owned alert that is left out pages again, which is the safe side. */
+const MAX_PEOPLE = 2 * MAX_PAGED;
+const MAX_OWNED_OF_ALL = 1000;
+
+/** A failing contact method is listed too, because it may work again during the outage. */
+function personOf(state: ChatState, { key, number, nick }: Person): StandbyPerson {
+  const usable = confirmedMethodsOf(state, key).filter(({ device }) => !state.credentialWithKey(device)?.isUnconfirmed);
+  const methods = usable.map((method) => {
+    const { number: id, address, p256dh, auth, form } = method;
+    return { id, channel: channelOf(method), address, keys: isPushForm(form) ? { p256dh, auth, form } : undefined };
+  });
+  return { person: number, nick, timeZone: state.table(Settings).of(key).timeZone, methods };
+}
+
+function snoozedUntil(state: ChatState, author: number): number {
+  const { snooze } = state.table(PagingSettings).of(String(author));
+  return snooze ? toWallTime(state, snooze.until) : 0;
+}
+
+/** The groups that a trusted sender pages, and whether a page would reach somebody in them. */
+function routeOf(state: ChatState, author: number) {
+  const [room] = pagingRoomsOf(state, author);
+  const groups = room ? levelsOf(state, trustedGroupOf(state, author), room, true) : [];
+  const levels = groups.map(
+    ({ afterMs, recipients }): StandbyLevel => ({
+      afterMs,
+      people: recipients.filter(isPaged).map(({ person }) => person.number),
+    }),
+  );
+  return { room, levels, isCovered: groups.some(reachesSomebody) };
+}
+
+function webhooksOf(state: ChatState, admins: readonly Person[]): readonly StandbyWebhook[] {
+  const rules = state.table(AlertGroups).rows();
+  const trusted = rules.filter(
+    ({ author }) => author > 0 && trustedGroupOf(state, author) && !isLockedOut(state, author),
+  );
+  return trusted.flatMap(({ author, severity: threshold }) => {
+    const { key, nick } = state.personNumbered(author) as Person;
+    const { room, levels, isCovered } = routeOf(state, author);
+    if (!room) return [];
+    const standIns = isCovered ? [] : admins;
+    const owned = state
+      .table(TrackedAlerts)
+      .find('author', author)
+      .flatMap(({ key, owner, isFiring }) =>
+        owner && isFiring
+          ? { key, severity: owner.severity, until: owner.snoozedUntil && toWallTime(state, owner.snoozedUntil) }
+          : [],
+      );
+    return {
+      ...{ author, nick, threshold, snoozedUntil: snoozedUntil(state, author) },
+      secretIds: state
+        .credentialsOf(key)
+        .flatMap((one) => (state.isUsable(one) && one.hash ? lookupIdOf(one.hash) : [])),
+      levels: [...levels, { afterMs: 0, people: standIns.map(({ number }) => number) }],
+      mayShowTitles: !room.options.includes('invite-only') || standIns.every(({ rooms }) => rooms.has(room.key)),
+      owned: owned.slice(0, Math.floor(MAX_OWNED_OF_ALL / trusted.length)),
+    };
+  });
+}
+
+export const standbyList = query('standby-list', {
+  since: VERSION_0_6,
+  summary: 'whom a gateway pages while it reaches no majority; no row if the list still has the digest that is known',
+  args: { known: text },
+  row: STANDBY_LIST,
+  isForGateways: true,
+  answer: ({ state }, { known }) => {
+    const everyAdmin = [...state.admins].map((key) => state.people.get(key) as Person);
+    const admins = everyAdmin.filter(({ number }) => !isLockedOut(state, number)).sort((a, b) => a.number - b.number);
+    const webhooks = webhooksOf(state, admins);
+    const ownLevels = routeOf(state, 0).levels;
+    const levels = [...ownLevels, ...webhooks.flatMap((one) => one.levels)].sort((a, b) => a.afterMs - b.afterMs);
+    const onCall = [...new Set(levels.flatMap(({ people }) => people))].map(
+      (one) => state.personNumbered(one) as Person,
+    );
+    const reachable = (people: readonly Person[]) =>
+      people.map((one) => personOf(state, one)).filter(({ methods }) => methods.length > 0);
+    const list = {
+      people: [
+        ...reachable(onCall).slice(0, MAX_PEOPLE),
+        ...reachable(admins.filter((one) => !onCall.includes(one))).slice(0, MAX_PAGED),
+      ],
+      admins: admins.map(({ number }) => number),
+      ...{ webhooks, ownLevels, ownSnoozedUntil: snoozedUntil(state, 0) },
+      withTexts: state.table(MailService).of().withTexts,
+    };
+    const digest = sha256(new TextEncoder().encode(JSON.stringify(list)));
+    return digest === known ? [] : [{ ...list, digest }];
+  },
+  format: () => [],
+});

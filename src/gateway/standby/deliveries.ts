@@ -1,0 +1,176 @@
+/**
+ * Sends a gateway's own notifications while there is no log to queue them in. Each contact method has a short queue in
+ * memory, and failed attempts are repeated.
+ */
+
+import { runOf } from '../../chat/values/events';
+import { MINUTE_MS } from '../../chat/values/limits';
+import { NOTICE_SENDER_NICK } from '../../chat/values/names';
+import { CHANNELS, type ChannelName, isPagerService } from '../../chat/values/outbox';
+import type { StandbyMethod, StandbyPerson } from '../../chat/values/standby';
+import { backoff } from '../../lib/backoff';
+import { hexOf } from '../../lib/format';
+import type { Logger } from '../../lib/log';
+import type { Machine } from '../../lib/machine';
+import { getOrInsert } from '../../lib/multimap';
+import type { Channel, Notification, PageContent } from '../channels/channel';
+
+const RETRY_MS = { first: 2000, max: 30_000 };
+/** A page is tried until it is replaced or over. Anything else is given up after this many attempts, or ten minutes. */
+const MAX_ATTEMPTS = (10 * MINUTE_MS) / RETRY_MS.max;
+/** Pushover allows one request for a receipt in this time. */
+const RECEIPT_MS = 5000;
+const PAGE_ID_BYTES = 12;
+
+export interface DeliveryOptions {
+  readonly channels: { readonly [Name in ChannelName]?: Channel | undefined };
+  /** Derives 32 secret bytes that are the same at every gateway. */
+  readonly derive: (purpose: string) => Uint8Array;
+  /** This host's name. */
+  readonly host: string;
+  readonly machine: Pick<Machine, 'clock'>;
+  readonly log: Logger;
+}
+
+/** One contact method's notifications. Times are on the monotonic clock. */
+interface Line {
+  readonly channel: ChannelName;
+  queue: Notification[];
+  failures: number;
+  dueMs: number;
+  attempt?: AbortController | undefined;
+  /** The last page, until it is withdrawn. `onAnswer` is called if it is acknowledged in its service's app. */
+  page?:
+    | {
+        readonly notification: Notification;
+        readonly onAnswer: () => void;
+        receipt?: string | undefined;
+        askAtMs: number;
+      }
+    | undefined;
+}
+
+export class Deliveries {
+  private readonly lines = new Map<number, Line>();
+
+  constructor(private readonly options: DeliveryOptions) {}
+
+  /** Sends a page, in place of whatever still waits for this contact method. */
+  page(person: StandbyPerson, method: StandbyMethod, content: PageContent, onAnswer: () => void): void {
+    const notification = this.notificationOf('page', person, method, content);
+    Object.assign(this.lineOf(method), {
+      queue: [notification],
+      failures: 0,
+      dueMs: 0,
+      page: { notification, onAnswer, askAtMs: 0 },
+    });
+  }
+
+  /** Stops a contact method's page. A pager is told, because its service may repeat the page by itself. */
+  withdraw(id: number): void {
+    const line = this.lines.get(id);
+    if (!line?.page) return;
+    const { notification: page } = line.page;
+    const dismissal = {
+      ...page,
+      kind: 'dismissal',
+      stepId: `${page.stepId}-over`,
+      page: undefined,
+      messages: [],
+    } as const;
+    line.attempt?.abort();
+    Object.assign(line, {
+      queue: isPagerService(line.channel) ? [dismissal] : [],
+      failures: 0,
+      dueMs: 0,
+      page: undefined,
+    });
+  }
+
+  /** Stops the pages of all contact methods. */
+  withdrawAll(): void {
+    for (const id of this.lines.keys()) this.withdraw(id);
+  }
+
+  tellAllClear(person: StandbyPerson, method: StandbyMethod, content: PageContent): void {
+    this.lineOf(method).queue.push(this.notificationOf('all-clear', person, method, content));
+  }
+
+  /** Starts the attempts that are due, and asks about the pages that may have been acknowledged in an app. */
+  tick(): void {
+    const nowMs = this.options.machine.clock.monotonicMs();
+    for (const [id, line] of this.lines) {
+      const sending = [...this.lines.values()].filter(({ channel, attempt }) => attempt && channel === line.channel);
+      const isFree = !line.attempt && sending.length < CHANNELS[line.channel].maxInFlight;
+      if (line.queue[0] && isFree && line.dueMs <= nowMs) void this.send(line, line.queue[0]);
+      if (line.page?.receipt && line.page.askAtMs <= nowMs) void this.ask(line.channel, line.page);
+      if (line.queue.length === 0 && !line.page && !line.attempt) this.lines.delete(id);
+    }
+  }
+
+  private async send(line: Line, notification: Notification): Promise<void> {
+    const { channels, machine, log } = this.options;
+    line.attempt = new AbortController();
+    const sent = channels[line.channel]?.send(notification, line.attempt.signal);
+    const outcome = await sent?.catch((error) => ({ result: 'retry', detail: String(error), receipt: undefined }));
+    line.attempt = undefined;
+    if (line.queue[0] !== notification) return this.tick();
+    const { result = 'rejected', detail = 'this gateway is not configured for it', receipt } = outcome ?? {};
+    if (result !== 'accepted' && result !== 'skipped' && line.failures === 0)
+      log.warn(`a ${CHANNELS[line.channel].noun} for ${notification.nick} was not sent: ${detail}`);
+    const mayRetry = notification.kind === 'page' || line.failures < MAX_ATTEMPTS;
+    if ((result === 'retry' || result === 'unavailable') && mayRetry) {
+      line.dueMs = machine.clock.monotonicMs() + backoff(RETRY_MS.first, RETRY_MS.max, line.failures++);
+    } else {
+      Object.assign(line, { queue: line.queue.slice(1), failures: 0 });
+      if (line.page) Object.assign(line.page, { receipt, askAtMs: machine.clock.monotonicMs() + RECEIPT_MS });
+    }
+    this.tick();
+  }
+
+  private async ask(channel: ChannelName, page: NonNullable<Line['page']>): Promise<void> {
+    page.askAtMs = Number.POSITIVE_INFINITY;
+    if (await this.options.channels[channel]?.isAcknowledged?.(page.receipt ?? '')) page.onAnswer();
+    else page.askAtMs = this.options.machine.clock.monotonicMs() + RECEIPT_MS;
+  }
+
+  private lineOf({ id, channel }: StandbyMethod): Line {
+    return getOrInsert(this.lines, id, (): Line => ({ channel, queue: [], failures: 0, dueMs: 0 }));
+  }
+
+  private notificationOf(
+    kind: 'page' | 'all-clear',
+    { person, nick }: StandbyPerson,
+    method: StandbyMethod,
+    page: PageContent,
+  ): Notification {
+    const { derive, host, machine } = this.options;
+    const time = Math.round(machine.clock.wallMs());
+    // Each host has its own ID, so that one host's page does not cancel another's, whose link would then be lost.
+    const pageId = hexOf(derive(`standby ${host} ${method.id}`).subarray(0, PAGE_ID_BYTES));
+    // A device shows only messages, so the page is also given as a message from Synod that is in no log.
+    const sender = { session: '', seq: 0, author: 0, nick: NOTICE_SENDER_NICK, room: `@${NOTICE_SENDER_NICK}` };
+    const details = JSON.stringify({ urgent: kind === 'page' || undefined });
+    const message = runOf({
+      ...sender,
+      kind: 'message',
+      position: 0,
+      round: 0,
+      index: 0,
+      time,
+      text: `${page.title}. ${page.text}`,
+      details,
+    });
+    const entries = { messages: [message], sent: [{ position: 0, time }], ended: [] };
+    return {
+      ...method,
+      kind,
+      person,
+      nick,
+      pageId,
+      stepId: `${pageId}-${time}${kind === 'page' ? '' : '-back'}`,
+      page,
+      ...entries,
+    };
+  }
+}

@@ -1,0 +1,244 @@
+/**
+ * The rules by which a gateway pages during one outage (ADR 104). This file has no clock and no network: it is told what the
+ * monitors have reported and who has answered, and says whom to ring now.
+ */
+
+import { type AlertReport, isAtLeast, MAX_ALERTS, OVERFLOW_KEY } from '../../chat/values/alerts';
+import { HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
+import {
+  type GapReport,
+  MAX_GAP_ALERTS,
+  MAX_GAP_TITLE_UNITS,
+  type StandbyLevel,
+  type StandbyList,
+  type StandbyWebhook,
+} from '../../chat/values/standby';
+import { clipped } from '../../chat/values/text';
+import { getOrInsert } from '../../lib/multimap';
+
+export const REPEAT_MS = 30 * MINUTE_MS;
+/** How long a webhook's new alerts wait after it has rung a person this many times. A quiet hour starts the count again. */
+const WAITS_MS = [0, 0, 0, 5 * MINUTE_MS, 15 * MINUTE_MS, REPEAT_MS];
+/** In place of a webhook's numeric ID, this stands for the outage itself. */
+const OUTAGE = 0;
+
+/** An alert that a monitor has reported during the outage. */
+export interface RefusedAlert {
+  readonly author: number;
+  readonly key: string;
+  title: string;
+  isFiring: boolean;
+  /** The outage's revision at which it began to page; 0 if it would not have paged. */
+  revision: number;
+  isAnswered: boolean;
+  /** Whether a request with it has failed, and whether the latest one was still waiting when the majority came back. */
+  wasRefused: boolean;
+  isStored: boolean;
+}
+
+/** What a gateway remembers of an outage across a restart. */
+export interface OutageRecord {
+  /** When it began, in milliseconds since the epoch. That also identifies it. */
+  readonly since: number;
+  /** Whether no host has been ready for long enough to page. */
+  isLasting: boolean;
+  isAnswered: boolean;
+  /** Counts the alerts that have begun to page. A page and its link cover those up to the revision that it was sent with. */
+  revision: number;
+  /** The people who have been rung, and not yet told that the chat is back. */
+  paged: number[];
+  readonly alerts: RefusedAlert[];
+}
+
+/** One page for one person, about everything that is open for them. The newest alerts come first. */
+export interface Ring {
+  readonly person: number;
+  readonly alerts: readonly RefusedAlert[];
+}
+
+/** What one person has been told. `isOpen`: their last page has not been withdrawn. Times are on the monotonic clock. */
+interface Told {
+  isOpen: boolean;
+  lastMs: number;
+  readonly byWebhook: Map<number, { readonly revision: number; readonly rings: number; readonly lastMs: number }>;
+}
+
+export interface Clocks {
+  readonly monotonicMs: number;
+  readonly wallMs: number;
+}
+
+export class Outage {
+  private readonly byWebhook = new Map<number, Map<string, RefusedAlert>>();
+  /** Since when the outage, and each webhook's alerts, have paged without an answer. Fallback groups are due by that. */
+  private readonly waitingSinceMs = new Map<number, number>();
+  private readonly told = new Map<number, Told>();
+
+  constructor(readonly record: OutageRecord) {
+    for (const alert of record.alerts) this.alertsOf(alert.author).set(alert.key, alert);
+  }
+
+  static begin(since: number): Outage {
+    return new Outage({ since, isLasting: false, isAnswered: false, revision: 0, paged: [], alerts: [] });
+  }
+
+  /** Records what a monitor has reported. @returns the alerts that the reports have changed or repeated */
+  add(webhook: StandbyWebhook, reports: readonly AlertReport[], wallMs: number): readonly RefusedAlert[] {
+    const { author, threshold, snoozedUntil } = webhook;
+    const known = this.alertsOf(author);
+    const owned = new Map(
+      webhook.owned.filter(({ until = wallMs }) => wallMs <= until).map((one) => [one.key, one.severity]),
+    );
+    return reports.flatMap(({ alerts: events, card }) =>
+      events.flatMap(({ key: reported, state, severity, label }) => {
+        const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
+        if (state === 'acknowledged' || (!fits && state === 'resolved')) return [];
+        const key = fits ? reported : OVERFLOW_KEY;
+        const alert = known.get(key) ?? this.newAlert(author, key);
+        const title = fits ? titleOf(card?.title ?? card?.text ?? '', label) : 'further alerts';
+        const ownedAt = owned.get(reported);
+        const isOwned = ownedAt !== undefined && isAtLeast(ownedAt, severity);
+        const wouldPage = state === 'firing' && isAtLeast(severity, threshold) && wallMs >= snoozedUntil && !isOwned;
+        // An alert pages once, however often it is repeated. The one that stands for further alerts cannot tell them apart.
+        const isNew = alert.revision === 0 || (alert.isAnswered ? !fits : !alert.isFiring);
+        if (wouldPage && isNew) Object.assign(alert, { revision: ++this.record.revision, isAnswered: false });
+        return Object.assign(alert, { title: title || alert.title, isFiring: state === 'firing', isStored: false });
+      }),
+    );
+  }
+
+  /**
+   * Decides whom to ring now, and takes them as rung.
+   * @param isStale whether the list is so old that only the admins are paged
+   * @returns the new pages, and the people whose last page is over
+   */
+  step(list: StandbyList, isStale: boolean, now: Clocks): { rings: readonly Ring[]; over: readonly number[] } {
+    const open = this.openFor(list, isStale, now);
+    const rings: Ring[] = [];
+    for (const [person, { isOfOutage, alerts }] of open) {
+      const told = getOrInsert(this.told, person, (): Told => ({ isOpen: false, lastMs: 0, byWebhook: new Map() }));
+      const news = [...new Set(alerts.filter((one) => isNews(told, one, now.monotonicMs)).map(({ author }) => author))];
+      const isDue = told.isOpen ? now.monotonicMs - told.lastMs >= REPEAT_MS : isOfOutage;
+      if (!isDue && news.length === 0) continue;
+      noteRing(told, alerts, this.record.revision, now.monotonicMs);
+      if (!this.record.paged.includes(person)) this.record.paged.push(person);
+      rings.push({ person, alerts: alerts.toSorted((a, b) => b.revision - a.revision) });
+    }
+    const over = [...this.told].filter(([person, { isOpen }]) => isOpen && !open.has(person));
+    for (const [, told] of over) told.isOpen = false;
+    return { rings, over: over.map(([person]) => person) };
+  }
+
+  /** Takes a person's answer to a page: it covers the outage, and the alerts that were theirs up to that page's revision. */
+  answer(list: StandbyList, isStale: boolean, person: number, revision: number): void {
+    this.record.isAnswered = true;
+    for (const webhook of list.webhooks) {
+      if (!levelsFor(list, isStale, webhook.levels).some(({ people }) => people.includes(person))) continue;
+      for (const alert of this.alertsOf(webhook.author).values())
+        if (alert.revision > 0 && alert.revision <= revision) alert.isAnswered = true;
+    }
+  }
+
+  /** Ends the paging, because a majority serves again. @returns the people who must be told of that */
+  calm(): readonly number[] {
+    this.told.clear();
+    this.waitingSinceMs.clear();
+    return this.record.paged.splice(0);
+  }
+
+  /** What to report to the log once it is back: the gap if it was long, and each webhook's refused alerts. */
+  reports(to: number): readonly GapReport[] {
+    const span = { from: this.record.since, to: Math.max(to, this.record.since) };
+    const ofWebhooks = [...this.byWebhook].flatMap(([author, known]) => {
+      const refused = [...known.values()].filter(({ isStored, wasRefused }) => wasRefused || !isStored);
+      const rank = (one: RefusedAlert) => (isUnanswered(one) ? 0 : one.revision > 0 ? 1 : 2);
+      const sorted = refused.sort((a, b) => rank(a) - rank(b));
+      const alerts = sorted.map((one) => ({
+        key: one.key,
+        title: one.title,
+        isFiring: one.isFiring,
+        isUnanswered: isUnanswered(one),
+      }));
+      const hasMoreUnanswered = alerts[MAX_GAP_ALERTS]?.isUnanswered ?? false;
+      const total = alerts.length;
+      return total > 0 ? { author, ...span, refused: alerts.slice(0, MAX_GAP_ALERTS), total, hasMoreUnanswered } : [];
+    });
+    const bare = { author: OUTAGE, ...span, refused: [], total: 0, hasMoreUnanswered: false };
+    return this.record.isLasting ? [bare, ...ofWebhooks] : ofWebhooks;
+  }
+
+  /** What each person whose group is due has to answer. */
+  private openFor(list: StandbyList, isStale: boolean, { monotonicMs, wallMs }: Clocks) {
+    const open = new Map<number, { isOfOutage: boolean; alerts: readonly RefusedAlert[] }>();
+    const of = (person: number) => getOrInsert(open, person, () => ({ isOfOutage: false, alerts: [] }));
+    const dueIn = (subject: number, isWaiting: boolean, levels: readonly StandbyLevel[]) => {
+      if (!isWaiting) this.waitingSinceMs.delete(subject);
+      const waitedMs = isWaiting ? monotonicMs - getOrInsert(this.waitingSinceMs, subject, () => monotonicMs) : -1;
+      return new Set(
+        levelsFor(list, isStale, levels).flatMap(({ afterMs, people }) => (afterMs <= waitedMs ? people : [])),
+      );
+    };
+    const everybodyOnCall = [...list.ownLevels, ...list.webhooks.flatMap(({ levels }) => levels)];
+    const isPaging = !this.record.isAnswered && wallMs >= list.ownSnoozedUntil;
+    for (const person of dueIn(OUTAGE, isPaging, everybodyOnCall)) of(person).isOfOutage = true;
+    for (const { author, levels } of list.webhooks) {
+      const alerts = [...this.alertsOf(author).values()].filter(isUnanswered);
+      for (const person of dueIn(author, alerts.length > 0, levels))
+        of(person).alerts = of(person).alerts.concat(alerts);
+    }
+    return open;
+  }
+
+  private alertsOf(author: number): Map<string, RefusedAlert> {
+    return getOrInsert(this.byWebhook, author, () => new Map());
+  }
+
+  private newAlert(author: number, key: string): RefusedAlert {
+    const alert = {
+      author,
+      key,
+      title: '',
+      isFiring: false,
+      revision: 0,
+      isAnswered: false,
+      wasRefused: false,
+      isStored: false,
+    };
+    this.alertsOf(author).set(key, alert);
+    this.record.alerts.push(alert);
+    return alert;
+  }
+}
+
+function titleOf(cardTitle: string, label: string): string {
+  const title = label === '' || cardTitle.includes(label) ? cardTitle : `${cardTitle} (${label})`.trim();
+  return clipped(title.replace(/\s+/g, ' '), MAX_GAP_TITLE_UNITS);
+}
+
+function isUnanswered({ revision, isFiring, isAnswered, isStored }: RefusedAlert): boolean {
+  return revision > 0 && isFiring && !isAnswered && !isStored;
+}
+
+/** Returns these levels, or the admins if the list is stale or has a contact method for nobody in them. */
+function levelsFor(list: StandbyList, isStale: boolean, levels: readonly StandbyLevel[]): readonly StandbyLevel[] {
+  const hasMethod = (number: number) => list.people.some(({ person }) => person === number);
+  return !isStale && levels.some(({ people }) => people.some(hasMethod))
+    ? levels
+    : [{ afterMs: 0, people: list.admins }];
+}
+
+/** Whether a person has not been told of an alert, and its webhook may ring them again. */
+function isNews({ byWebhook }: Told, { author, revision }: RefusedAlert, nowMs: number): boolean {
+  const last = byWebhook.get(author);
+  return !last || (revision > last.revision && nowMs - last.lastMs >= (WAITS_MS[last.rings] ?? REPEAT_MS));
+}
+
+function noteRing(told: Told, alerts: readonly RefusedAlert[], revision: number, nowMs: number): void {
+  const untold = alerts.filter((one) => one.revision > (told.byWebhook.get(one.author)?.revision ?? 0));
+  for (const author of new Set(untold.map((one) => one.author))) {
+    const last = told.byWebhook.get(author);
+    const rings = last && nowMs - last.lastMs < HOUR_MS ? last.rings : 0;
+    told.byWebhook.set(author, { revision, rings: rings + 1, lastMs: nowMs });
+  }
+  Object.assign(told, { isOpen: true, lastMs: nowMs });
+}

@@ -1,0 +1,248 @@
+/**
+ * Lets a gateway page by itself while it reaches no majority (ADR 104). With a majority it only keeps its standby list up to
+ * date. outage.ts has the rules, and this file connects them to the clock, the file, the other hosts and the channels.
+ *
+ *   serving ──▶ outage ──(no host has been ready for two minutes)──▶ paging ──▶ serving: report the gap, give the all-clear
+ */
+
+import type { AlertReport } from '../../chat/values/alerts';
+import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
+import { CHANNELS } from '../../chat/values/outbox';
+import type { StandbyLink, StandbyList, StandbyWebhook } from '../../chat/values/standby';
+import type { ChatSession } from '../../client/session/chat-session';
+import type { Cancel, Machine } from '../../lib/machine';
+import { Deliveries, type DeliveryOptions } from './deliveries';
+import { Outage, type OutageRecord, type RefusedAlert, type Ring } from './outage';
+import { wordAllClear, wordPage } from './wording';
+
+/** How often the gateway looks at its state, and asks for the list. A change of who is on call reaches the list that soon. */
+const TICK_MS = 1000;
+/** How often the other hosts are asked whether they are ready. */
+const PROBE_MS = 5000;
+/** An outage is over once the cluster has served for this long, so that a majority which comes and goes still pages. */
+const STEADY_MS = 3000;
+/** The least time between two writes of an outage to the file, because a storm changes it with every request. */
+const SAVE_MS = 3000;
+const STALE_MS = DAY_MS;
+
+/** The content of the file. `confirmedAt` is when the servers last confirmed the list, in milliseconds since the epoch. */
+export interface Saved {
+  readonly list: StandbyList;
+  readonly confirmedAt: number;
+  readonly outage?: OutageRecord | undefined;
+}
+
+export interface StandbyOptions extends DeliveryOptions {
+  /** For how long no host must be ready before this gateway pages, in milliseconds. */
+  readonly delayMs: number;
+  /** Whether the cluster answers through this gateway. */
+  readonly isServing: () => boolean;
+  /** Asks all hosts whether one of them is ready. It never rejects, and takes at most a few seconds. */
+  readonly isAnyHostReady: () => Promise<boolean>;
+  /** The gateway's own session; undefined while it has none, or until all servers are upgraded. */
+  readonly session: () => Pick<ChatSession, 'query' | 'post'> | undefined;
+  /** Neither method throws. */
+  readonly file: { load(): Saved | undefined; save(saved: Saved): void };
+  readonly chatUrl: () => string;
+  /** Returns the URL at which this host takes the answer to a page. */
+  readonly urlOf: (link: StandbyLink) => string;
+  readonly machine: Pick<Machine, 'clock' | 'timers'>;
+}
+
+/** A monitor's request that has no answer yet. `alerts` is set once an outage has taken note of it. */
+interface Waiting {
+  readonly webhook: StandbyWebhook;
+  readonly reports: readonly AlertReport[];
+  alerts?: readonly RefusedAlert[];
+}
+
+export class Standby {
+  private list: StandbyList | undefined;
+  private confirmedAt = 0;
+  private outage: Outage | undefined;
+  private readonly waiting = new Set<Waiting>();
+  private readonly deliveries: Deliveries;
+  private readonly stopTicks: Cancel;
+  /** When this host last served and last failed to, and when any host was last ready, on the monotonic clock. */
+  private last: { servingMs: number; failingMs: number; readyMs: number };
+  private probeAtMs = 0;
+  private saved = { confirmedAt: 0, atMs: Number.NEGATIVE_INFINITY, isOutdated: false };
+  /** The requests to the servers that have no answer yet. */
+  private readonly asking = new Set<'list' | 'report'>();
+
+  constructor(private readonly options: StandbyOptions) {
+    const { list, confirmedAt = 0, outage } = options.file.load() ?? {};
+    const nowMs = options.machine.clock.monotonicMs();
+    this.list = list;
+    this.confirmedAt = this.saved.confirmedAt = confirmedAt;
+    this.outage = outage && new Outage(outage);
+    this.last = { servingMs: nowMs, failingMs: nowMs, readyMs: nowMs };
+    this.deliveries = new Deliveries(options);
+    this.stopTicks = options.machine.timers.every(TICK_MS, () => this.tick());
+  }
+
+  close(): void {
+    this.stopTicks();
+    if (this.saved.isOutdated) this.save();
+  }
+
+  /** Finds the paging webhook that has a secret with one of these lookup IDs. */
+  webhookWith(secretIds: readonly string[]): StandbyWebhook | undefined {
+    return this.list?.webhooks.find((one) => one.secretIds.some((id) => secretIds.includes(id)));
+  }
+
+  /**
+   * Takes note of the alerts in a request, in case the cluster does not store them.
+   * @returns a function to call when the request ends, with whether they were stored
+   */
+  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean) => void {
+    const request: Waiting = { webhook, reports };
+    this.waiting.add(request);
+    this.noteWaiting();
+    return (isStored) => {
+      this.waiting.delete(request);
+      for (const alert of request.alerts ?? []) alert[isStored ? 'isStored' : 'wasRefused'] = true;
+    };
+  }
+
+  /** Takes the answer to a page. @returns false if this gateway does not know that outage */
+  answer({ since, person, revision }: StandbyLink): boolean {
+    const { outage, list } = this;
+    if (!list || outage?.record.since !== since) return false;
+    outage.answer(list, this.isStale, person, revision);
+    this.saved.isOutdated = true;
+    this.tick();
+    return true;
+  }
+
+  private get isStale(): boolean {
+    return this.options.machine.clock.wallMs() - this.confirmedAt > STALE_MS;
+  }
+
+  private tick(): void {
+    const { isServing, machine, delayMs } = this.options;
+    const nowMs = machine.clock.monotonicMs();
+    if (isServing()) {
+      this.last.servingMs = nowMs;
+      void this.ask('list', (session) => this.refreshList(session));
+      const isSteady = nowMs - this.last.failingMs >= STEADY_MS;
+      if (isSteady) this.last.readyMs = nowMs;
+      if (isSteady && this.outage) void this.ask('report', (session) => this.report(session));
+    } else if (this.list) {
+      // A process that was frozen has not seen the time pass, so the wait begins when it notices the outage.
+      if (!this.outage) this.last.readyMs = nowMs;
+      this.last.failingMs = nowMs;
+      this.outage ??= Outage.begin(Math.round(machine.clock.wallMs()));
+      this.noteWaiting();
+      if (nowMs >= this.probeAtMs) void this.probe();
+      if (nowMs - this.last.readyMs >= delayMs) this.page(this.outage, this.list);
+    }
+    this.deliveries.tick();
+    if (this.saved.isOutdated && nowMs - this.saved.atMs >= SAVE_MS) this.save();
+  }
+
+  /** Sends a request to the servers, unless one of its kind is still waiting for its answer. */
+  private async ask(what: 'list' | 'report', request: (session: Session) => Promise<void>): Promise<void> {
+    const session = this.options.session();
+    if (!session || this.asking.has(what)) return;
+    this.asking.add(what);
+    await request(session);
+    this.asking.delete(what);
+  }
+
+  private async refreshList(session: Session): Promise<void> {
+    const rows = await session.query('standby-list', { known: this.list?.digest ?? '' });
+    if (!rows) return;
+    this.confirmedAt = Math.round(this.options.machine.clock.wallMs());
+    this.list = rows[0] ?? this.list;
+    if (rows[0] || Math.abs(this.confirmedAt - this.saved.confirmedAt) > HOUR_MS) this.save();
+  }
+
+  private async probe(): Promise<void> {
+    const { isAnyHostReady, machine } = this.options;
+    this.probeAtMs = Number.POSITIVE_INFINITY;
+    const askedMs = machine.clock.monotonicMs();
+    const isReady = await isAnyHostReady();
+    this.probeAtMs = askedMs + PROBE_MS;
+    // This host's own answer does not count, because a majority that lasts only a moment must not restart the wait.
+    if (!isReady || this.last.servingMs >= askedMs || this.options.isServing()) return;
+    this.last.readyMs = askedMs;
+    this.giveAllClear();
+  }
+
+  private noteWaiting(): void {
+    const { outage } = this;
+    for (const request of outage && !this.options.isServing() ? this.waiting : []) {
+      if (request.alerts) continue;
+      request.alerts = outage?.add(request.webhook, request.reports, this.options.machine.clock.wallMs()) ?? [];
+      this.saved.isOutdated = true;
+    }
+  }
+
+  private page(outage: Outage, list: StandbyList): void {
+    const { machine, log } = this.options;
+    if (!outage.record.isLasting)
+      log.warn('no host has reached a majority for too long, so this gateway pages by itself');
+    const now = { monotonicMs: machine.clock.monotonicMs(), wallMs: machine.clock.wallMs() };
+    const { rings, over } = outage.step(list, this.isStale, now);
+    this.saved.isOutdated ||= !outage.record.isLasting || rings.length > 0;
+    outage.record.isLasting = true;
+    for (const ring of rings) this.ring(outage.record, list, ring);
+    for (const { methods } of list.people.filter(({ person }) => over.includes(person)))
+      for (const { id } of methods) this.deliveries.withdraw(id);
+  }
+
+  private ring({ since, revision }: OutageRecord, list: StandbyList, { person: number, alerts }: Ring): void {
+    const { host, chatUrl, urlOf } = this.options;
+    const person = list.people.find((one) => one.person === number);
+    const link = { since, person: number, revision };
+    if (!person) return;
+    for (const method of person.methods) {
+      const withTitles = !this.isStale && (list.withTexts || !CHANNELS[method.channel].isReadByService);
+      const words = wordPage({ host, since }, list, person, alerts, withTitles);
+      const content = { ...words, links: [], url: chatUrl(), acknowledgeUrl: urlOf(link) };
+      this.deliveries.page(person, method, content, () => this.answer(link));
+    }
+  }
+
+  /** Withdraws all pages, and tells those who were paged that the chat is back. */
+  private giveAllClear(): void {
+    const { outage, list } = this;
+    const { host, chatUrl, machine } = this.options;
+    const paged = outage?.calm() ?? [];
+    if (!outage || paged.length === 0) return;
+    this.deliveries.withdrawAll();
+    for (const person of list?.people.filter((one) => paged.includes(one.person)) ?? []) {
+      const words = wordAllClear({ host, since: outage.record.since }, person, machine.clock.wallMs());
+      for (const method of person.methods)
+        this.deliveries.tellAllClear(person, method, { ...words, links: [], url: chatUrl(), acknowledgeUrl: '' });
+    }
+    this.saved.isOutdated = true;
+  }
+
+  /** Ends the outage once the log has its report. If the majority is lost again before that, the same outage goes on. */
+  private async report(session: Session): Promise<void> {
+    const { host, machine } = this.options;
+    const { failingMs } = this.last;
+    const to = Math.round(machine.clock.wallMs() - (machine.clock.monotonicMs() - failingMs));
+    const reports = this.outage?.reports(to) ?? [];
+    const outcomes = await Promise.all(reports.map((one) => session.post({ type: 'report-gap', host, ...one })));
+    if (outcomes.some(({ type }) => type !== 'ack') || this.last.failingMs !== failingMs) return;
+    // The list may have changed at the other side of a partition, and somebody who was removed there is told nothing more.
+    await this.refreshList(session);
+    if (this.last.failingMs !== failingMs) return;
+    this.giveAllClear();
+    const wasSaved = this.outage?.record.isLasting || this.outage?.record.alerts.length;
+    this.outage = undefined;
+    if (wasSaved) this.save();
+  }
+
+  private save(): void {
+    const { list, confirmedAt, outage } = this;
+    const isWorthKeeping = outage && (outage.record.isLasting || outage.record.alerts.length > 0);
+    this.saved = { confirmedAt, atMs: this.options.machine.clock.monotonicMs(), isOutdated: false };
+    if (list) this.options.file.save({ list, confirmedAt, outage: isWorthKeeping ? outage.record : undefined });
+  }
+}
+
+type Session = NonNullable<ReturnType<StandbyOptions['session']>>;
