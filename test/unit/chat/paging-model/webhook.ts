@@ -54,6 +54,7 @@ export class Webhook {
   private counted = { maybe: [] as number[], surely: [] as number[] };
   /** Whether the test alert has had an owner. The sweep that ends it may also be the one in which that owner's time is over. */
   private wasTestOwned = false;
+  private testEndedAt: number | undefined;
   private followUps = { count: 0, lastAt: 0 };
   private readonly escalations = new Map<string, Escalation>();
   private readonly carried = new Map<number, ReadonlyMap<string, number>>();
@@ -214,6 +215,7 @@ export class Webhook {
     if (!test?.isFiring || test.index !== index) return;
     if (!this.wasTestOwned) this.fail('its test alert has ended without an owner');
     test.end(this.clock.now);
+    this.testEndedAt = this.clock.now;
   }
 
   /** Lets a new card carry the pages of the deleted card that it replaces. */
@@ -229,16 +231,18 @@ export class Webhook {
     const { mayPage, mustPage } = this;
     const isElsewhere = (alert: Alert) => alert.index !== index;
     if (mayPage.every(isElsewhere)) this.fail(`card ${index} pages, but its alerts are owned, snoozed or resolved`);
-    // Beyond the hourly limit, a repetition leaves out the cards that have not paged yet.
+    // Beyond the hourly limit, a repetition leaves out the cards that have not paged yet. And a sweep ends a test alert,
+    // which sends a page that is due, before it ends the snoozes.
+    const mayLeaveOut = this.mayBeAtLimit || this.testEndedAt === now;
     const isPartial = more > 0 && more < mustPage.filter(isElsewhere).length;
-    if (more > mayPage.filter(isElsewhere).length || (isPartial && !this.mayBeAtLimit))
+    if (more > mayPage.filter(isElsewhere).length || (isPartial && !mayLeaveOut))
       this.fail(
         `the page of card ${index} counts ${more} more alerts instead of ${mustPage.filter(isElsewhere).length}`,
       );
     if (more > 0 && this.alerts.get(TEST)?.index === index) this.fail('its test alert stands for real alerts');
     this.checkRecipients(called);
 
-    const isCounted = (one: Alert) => more > 0 && (!this.mayBeAtLimit || carries(one.index));
+    const isCounted = (one: Alert) => more > 0 && (!mayLeaveOut || carries(one.index));
     const covered = mayPage.filter((one) => !isElsewhere(one) || isCounted(one));
     if (!this.isTrusted) this.count(covered);
     const followUp = covered.find((one) => one.mayFollowUp && one.wait?.pagedAt === undefined);
