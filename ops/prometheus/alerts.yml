@@ -41,6 +41,27 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: {{ $labels.name }} would wake nobody on call. synod status says why, and what to do."
 
+      - alert: SynodChannelFails
+        expr: min by (job, name) (synod_check{subject="channels"}) == 2
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }}: {{ $labels.name }} fails, so pages may not arrive. synod status says why, and what to do."
+
+      - alert: SynodPageNotAccepted
+        expr: min by (job) (synod_oldest_unaccepted_page_age_seconds) > 120
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has been paging for over two minutes, and no service has accepted a page. Reach those on call in another way, and run synod status."
+
+      # Each server counts the attempts of the whole cluster, so take the maximum over the servers, and never their sum.
+      # Retries and rejections do not count, because one member's address can cause them.
+      - alert: SynodChannelOftenUnavailable
+        expr: max by (job, channel) (increase(synod_notification_attempts_total{result="unavailable"}[1h])) > 20
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} often could not use the channel {{ $labels.channel }} in the last hour, which delays pages. See the log of its gateways."
+
       - alert: SynodProcessDown
         expr: up{job=~"synod.*"} == 0
         for: 2m

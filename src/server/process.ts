@@ -452,8 +452,10 @@ class ServerProcess implements RunningServer {
         const { incidents, backups } = this.core.figures();
         return { type: 'HealthReply', incidents, backups };
       }
-      case 'CoverageRequest':
-        return { type: 'CoverageReply', gaps: this.pagingHealth()?.gaps ?? [] };
+      case 'CoverageRequest': {
+        const { gaps = [], channels = [] } = this.pagingHealth() ?? {};
+        return { type: 'CoverageReply', gaps, channels };
+      }
       case 'RescueRequest':
         this.perform(this.core.proposeRescue(request.rescue));
         return { type: 'RescueReply', ...this.core.rescueReport(request.rescue) };

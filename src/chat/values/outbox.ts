@@ -36,7 +36,8 @@ export type NotificationKind = Of<typeof NotificationKind>;
  * - `unavailable`: this gateway cannot use the service now. The notification is tried again, perhaps by another gateway.
  * - `skipped`: nothing was left to send.
  */
-export const AttemptResult = oneOf(['accepted', 'retry', 'rejected', 'ended', 'unavailable', 'skipped']);
+export const ATTEMPT_RESULTS = ['accepted', 'retry', 'rejected', 'ended', 'unavailable', 'skipped'] as const;
+export const AttemptResult = oneOf(ATTEMPT_RESULTS);
 export type AttemptResult = Of<typeof AttemptResult>;
 
 /** The properties in which channels differ. All other rules of the outbox apply to each of them alike. */

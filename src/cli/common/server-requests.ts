@@ -106,14 +106,15 @@ export async function requestMembers(config: ClusterConfig, ids: readonly number
 }
 
 /**
- * Returns the gaps in the coverage as the first of these servers sees them; undefined if it does not answer, or if the
- * cluster is not upgraded yet. The version is asked first, because a server of 0.5.0 would log the request as malformed.
+ * Returns the gaps in the coverage and the health of the channels as the first of these servers sees them; undefined if it
+ * does not answer, or if the cluster is not upgraded yet. The version is asked first, because a server of 0.5.0 would log the
+ * request as malformed.
  */
-export async function requestGaps(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
+export async function requestCoverage(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
   const members = await requestMembers(config, ids.slice(0, 1), transport);
   const upgraded = members.filter(({ version }) => version >= VERSION_0_6).map(({ id }) => id);
   const [reply] = await requestFrom(config, transport, upgraded, { type: 'CoverageRequest' }, 'CoverageReply');
-  return reply?.gaps;
+  return reply && { gaps: reply.gaps, channels: reply.channels };
 }
 
 /**

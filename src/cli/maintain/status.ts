@@ -29,8 +29,8 @@ import { type StatusKeys, statusKeys } from '../common/security';
 import {
   ANSWER_TIMEOUT_MS,
   type Connecting,
+  requestCoverage,
   requestFrom,
-  requestGaps,
   requestHealth,
   requestMembers,
 } from '../common/server-requests';
@@ -115,7 +115,7 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** Like `fetchReport`, but also fetches the disk events, the results of backups and the gaps in the coverage. */
+/** Like `fetchReport`, but also fetches the disk events, the results of backups, the gaps in the coverage and the health of the channels. */
 export async function fetchFullReport(
   config: ClusterConfig,
   transport: Connecting,
@@ -128,7 +128,12 @@ export async function fetchFullReport(
   const replies = await requestHealth(config, answered, transport);
   const byId = new Map(replies.flatMap((reply) => reply.incidents.map((one) => [one.id, one])));
   const incidents = replies.length > 0 ? [...byId.values()] : undefined;
-  return { ...report, incidents, backups: replies[0]?.backups, gaps: await requestGaps(config, answered, transport) };
+  return {
+    ...report,
+    incidents,
+    backups: replies[0]?.backups,
+    ...(await requestCoverage(config, answered, transport)),
+  };
 }
 
 /** The IDs of the voting servers. The servers are asked only if the membership has ever changed. */

@@ -33,7 +33,7 @@ import { failure, StorageError } from '../../store/journal/storage';
 import { indexInThread } from '../../store/search/thread';
 import { checkHost, portsUsedBy } from '../../tools/monitor/checkup';
 import { DiskProbe } from '../../tools/monitor/disk';
-import { checkMetrics, STARTING, serverHealth, serverMetrics } from '../../tools/monitor/metrics';
+import { checkMetrics, outboxMetrics, STARTING, serverHealth, serverMetrics } from '../../tools/monitor/metrics';
 import { signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, serverOf, transportOf } from '../common/context';
 import { checkDataFolders, correctOwner, identityOf, noteDiskEvent, withoutOwner } from '../common/folders';
@@ -117,7 +117,11 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
     cluster.start(started, transport);
     watch({
       health: () => serverHealth(started.figures()),
-      metrics: async () => [...serverMetrics(started.figures(), await disk?.space()), ...checkMetrics(cluster.checks)],
+      metrics: async () => [
+        ...serverMetrics(started.figures(), await disk?.space()),
+        ...checkMetrics(cluster.checks),
+        ...outboxMetrics(started.figures(), started.pagingHealth()?.outbox),
+      ],
     });
     return disk ? watchFolder(started, self.dataDir, () => config.servers.length > 1) : started;
   });

@@ -50,7 +50,8 @@ export class ClusterWatch {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
     const { healthNotices, admins, status, incidents, backups } = server.figures();
     const paging = server.pagingHealth();
-    this.checks = checksOf({ ...report, incidents, backups, gaps: paging?.gaps }, config, systemClock.wallMs());
+    const { gaps, channels } = paging ?? {};
+    this.checks = checksOf({ ...report, incidents, backups, gaps, channels }, config, systemClock.wallMs());
     // Ignore the results while there is no leader: nothing can be committed, and this server may be the one that is cut
     // off.
     if (report.leader === 0) return;

@@ -1,15 +1,24 @@
-/** Collects what the health checks need to know about paging (ADR 100). */
+/** Collects what the health checks and the metrics need to know about paging (ADR 100, 102). */
 import { reportedProblems } from '../../chat/features/alerts/admin-alerts';
 import { coverageGaps } from '../../chat/features/on-call/coverage';
+import { channelHealth } from '../../chat/features/outbox/channel-health';
+import { senderOf } from '../../chat/features/outbox/senders';
 import type { ChatState } from '../../chat/state/state';
+import type { ChannelHealth } from '../../chat/values/channel-health';
 import { VERSION_0_6 } from '../../chat/values/cluster';
 import type { CoverageGap } from '../../chat/values/coverage';
+import type { ChannelName } from '../../chat/values/outbox';
+import { type OutboxFigures, outboxFigures } from './outbox-figures';
 
 /** Finding the gaps reads every webhook and its groups, so requests that follow each other this closely share one result. */
 const REUSE_MS = 250;
+/** A channel without a gateway is only a warning for this long, because its gateway may be restarting. */
+const RESTART_MS = 60_000;
 
 export interface PagingHealth {
   readonly gaps: readonly CoverageGap[];
+  readonly channels: readonly ChannelHealth[];
+  readonly outbox: OutboxFigures;
   /** The keys of Synod's own alerts that the controller knows to be urgent. */
   readonly reported: ReadonlySet<string>;
   /** The present time on the log's monotonic clock. */
@@ -18,12 +27,27 @@ export interface PagingHealth {
 
 export class PagingHealthCache {
   private latest: { readonly health: PagingHealth; readonly atMs: number } | undefined;
+  /** Since when this server has seen each channel without a gateway. */
+  private readonly absentSinceMs = new Map<ChannelName, number>();
 
   /** @returns undefined until all servers are upgraded, because the rules of 0.5.0 know no coverage */
   read(chat: ChatState, nowMs: number, logTime: number): PagingHealth | undefined {
     if (!chat.isEnabled(VERSION_0_6)) return undefined;
-    if (!this.latest || nowMs >= this.latest.atMs + REUSE_MS)
-      this.latest = { health: { gaps: coverageGaps(chat), reported: reportedProblems(chat), logTime }, atMs: nowMs };
+    if (!this.latest || nowMs >= this.latest.atMs + REUSE_MS) {
+      const channels = channelHealth(chat).map((one) => this.allowForRestart(chat, one, nowMs));
+      const ofPages = { gaps: coverageGaps(chat), reported: reportedProblems(chat), logTime };
+      this.latest = { health: { ...ofPages, channels, outbox: outboxFigures(chat, logTime) }, atMs: nowMs };
+    }
     return this.latest.health;
+  }
+
+  private allowForRestart(chat: ChatState, health: ChannelHealth, nowMs: number): ChannelHealth {
+    const { channel, host, level } = health;
+    if (host) return health;
+    const sinceMs = this.absentSinceMs.get(channel) ?? nowMs;
+    this.absentSinceMs.delete(channel);
+    if (level !== 'problem' || senderOf(chat, channel) !== '') return health;
+    this.absentSinceMs.set(channel, sinceMs);
+    return nowMs - sinceMs < RESTART_MS ? { ...health, level: 'warning' } : health;
   }
 }

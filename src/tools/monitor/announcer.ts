@@ -3,7 +3,7 @@
  * lasted long enough to page them (ADR 100).
  *
  * Related checks are grouped into one health notice: there is one for each host, one for each webhook with a gap in its
- * coverage, and one each for the disks, the certificates and the backup. Every server keeps count of the results, so that
+ * coverage, one for each channel, and one each for the disks, the certificates and the backup. Every server keeps count of the results, so that
  * a new leader need not start counting again.
  */
 import { type AnnounceAlerts, type HealthNotice, MAX_ANNOUNCED } from '../../chat/features/alerts/health-notices';
@@ -117,7 +117,7 @@ export class Announcer {
  * does not vote.
  */
 function keyOf({ host, subject, name }: Check): string {
-  if (subject === 'paging') return name;
+  if (subject === 'paging' || subject === 'channels') return name;
   if (host !== undefined) return `host ${host}`;
   return subject === 'servers' ? 'cluster' : subject;
 }

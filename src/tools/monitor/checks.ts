@@ -3,6 +3,7 @@
  * metrics and the admins' health notices all use this one list, so that they cannot disagree.
  */
 import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../chat/values/backup-report';
+import type { ChannelHealth } from '../../chat/values/channel-health';
 import type { CoverageGap } from '../../chat/values/coverage';
 import { adviceOn, DISK_EVENT_KINDS, type DiskEvent } from '../../chat/values/disk-events';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
@@ -59,10 +60,22 @@ export interface ClusterReport {
   readonly backups?: readonly BackupHealth[] | undefined;
   /** The webhooks whose pages would not reach those on call. Undefined if no server has answered, or one runs 0.5.0. */
   readonly gaps?: readonly CoverageGap[] | undefined;
+  /** The health of each channel for notifications. Undefined whenever `gaps` is. */
+  readonly channels?: readonly ChannelHealth[] | undefined;
 }
 
 export interface Check extends Finding {
-  readonly subject: 'cluster' | 'servers' | 'balancers' | 'gateways' | 'disks' | 'data' | 'tls' | 'backup' | 'paging';
+  readonly subject:
+    | 'cluster'
+    | 'servers'
+    | 'balancers'
+    | 'gateways'
+    | 'disks'
+    | 'data'
+    | 'tls'
+    | 'backup'
+    | 'paging'
+    | 'channels';
   /** The check's name, which is unique and does not depend on the result. */
   readonly name: string;
   /** The host of the checked process, if that is a voting server, a balancer or a gateway. */
@@ -85,6 +98,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
     ...ofCertificates(probes, config, nowMs),
     ...ofBackups(report, config),
     ...ofPaging(report),
+    ...ofChannels(report, config),
   ];
 }
 
@@ -377,4 +391,16 @@ function ofPaging({ gaps }: ClusterReport): readonly Check[] {
     name: author === 0 ? "paging for Synod's problems" : `paging for webhook ${author}`,
     ...(isProblem ? problem : warning)(text, advice),
   }));
+}
+
+/** A channel that nobody uses and no gateway offers is checked only if the configuration has it. */
+function ofChannels({ channels = [] }: ClusterReport, { mail, pagers }: ClusterConfig): readonly Check[] {
+  const configured = [...(mail ? ['mail'] : []), ...pagers.map(({ service }) => service)];
+  return channels
+    .filter(({ channel, level }) => level !== 'unused' || configured.includes(channel))
+    .map(({ channel, host, level, text, advice }) => ({
+      subject: 'channels',
+      name: host ? `push service ${host}` : `channel ${channel}`,
+      ...(level === 'ok' ? ok(text) : (level === 'problem' ? problem : warning)(text, advice)),
+    }));
 }

@@ -75,7 +75,7 @@ export function diagnose(examination: Examination): readonly Finding[] {
     redundancy: ofRedundancy(examination),
     'sign-in': signIn ?? [],
     paging: about('paging'),
-    channels: examination.notifications ?? [],
+    channels: [...about('channels'), ...(examination.notifications ?? [])],
   };
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ ...one, subject })));
 }

@@ -3,6 +3,7 @@ import type { BalancerFigures } from '../../balancer/core';
 import { votes } from '../../client/text/cluster';
 import type { Durations } from '../../lib/durations';
 import { SERVER_STATES } from '../../protocol/wire/client';
+import type { OutboxFigures } from '../../server/reports/outbox-figures';
 import type { ServerFigures } from '../../server/state/metrics';
 import type { Check } from './checks';
 import { LEVELS } from './findings';
@@ -101,6 +102,28 @@ export function checkMetrics(checks: readonly Check[]): readonly Metric[] {
   return [gauge('check', 'A check of synod status, as this server sees it. 0: ok, 1: warning, 2: problem', samples)];
 }
 
+/**
+ * The metrics of the whole cluster's notifications, which are the same on each server. One that is catching up leaves them
+ * out, because Prometheus would take its old counts for a reset.
+ */
+export function outboxMetrics({ isServing }: ServerFigures, outbox: OutboxFigures | undefined): readonly Metric[] {
+  if (!isServing || !outbox) return [];
+  const attempts = outbox.attempts.map(({ attempts: value, ...labels }) => ({ labels, value }));
+  return [
+    counter('notification_attempts', 'Attempts to send a notification. Each server counts all attempts', attempts),
+    histogram(
+      'page_acceptance_seconds',
+      'From the first page of an escalation until a service has accepted one. Each server counts all escalations',
+      outbox.pageWaits,
+    ),
+    gauge(
+      'oldest_unaccepted_page_age_seconds',
+      'How long Synod or a confirmed webhook has been paging without any service accepting a page; 0 if none is',
+      outbox.oldestPageMs / 1000,
+    ),
+  ];
+}
+
 // ---- A balancer ---------------------------------------------------------------------------------------------------
 
 export function balancerHealth({ phase }: BalancerFigures): Health {
@@ -137,7 +160,7 @@ function counter(name: string, help: string, value: number | readonly Sample[]):
   return { ...gauge(name, help, value), type: 'counter' };
 }
 
-function histogram(name: string, help: string, durations: Durations): Metric {
+function histogram(name: string, help: string, durations: Pick<Durations, 'count' | 'sumMs' | 'buckets'>): Metric {
   const sample = (suffix: string, value: number) => ({ metricName: `synod_${name}_${suffix}`, value });
   const buckets = durations.buckets().map(({ boundMs, count }) => {
     return { ...sample('bucket', count), labels: { le: Number.isFinite(boundMs) ? boundMs / 1000 : '+Inf' } };

@@ -12,11 +12,13 @@ import { onlyAdminsMay } from '../../rules/preconditions';
 import { hasAccess } from '../../rules/visibility';
 import type { ChatState } from '../../state/state';
 import { UserGroups } from '../../state/user-groups';
+import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import { HOUR_MS, TESTS_PER_HOUR } from '../../values/limits';
 import { Delivery, formatDelivery } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
+import { channelHealth } from '../outbox/channel-health';
 import { type ContactMethod, Contacts, channelOf, rulesOf } from '../outbox/contact-methods';
 import {
   confirmationOf,
@@ -110,20 +112,23 @@ const own = query('notification-channels', {
 });
 
 /**
- * Lists what keeps notifications from arriving, each with advice.
- * @param isConfigured whether the configuration has a mail server, if the caller knows that
+ * Lists the channels whose health checks fail.
+ * @param hasMail whether the configuration has a mail server, if the caller knows that
  */
-function problemsOf({ state, time = state.time }: QueryContext, isConfigured = false) {
-  const found = (text: string, advice: string, isProblem = false) => ({ text, advice, isProblem });
-  const { refusal } = state.table(MailService).of();
+function failingChannels(state: ChatState, hasMail = false) {
+  return channelHealth(state)
+    .filter(({ channel, level }) => (level === 'unused' ? hasMail && channel === 'mail' : level !== 'ok'))
+    .map(({ text, advice, level }) => ({ text, advice, isProblem: level === 'problem' }));
+}
+
+/** Lists the groups and the contact methods that notifications do not reach, each with advice. */
+function problemsOf({ state, time = state.time }: QueryContext) {
+  const found = (text: string, advice: string) => ({ text, advice, isProblem: false });
   const contacts = state.table(Contacts).rows();
-  const checkMail = 'check the mail server, and mail in cluster.json';
-  const hasMailMethods = contacts.some(({ methods }) => methods.some(({ form }) => form === 'mail'));
-  const problem = isConfigured || hasMailMethods || senderOf(state, 'mail') ? channelProblem(state, 'mail') : '';
   const failing = contacts.flatMap(({ person }) =>
     confirmedMethodsOf(state, person).flatMap((one) => {
       const why = hasAccess(state, person) && contactMethodProblem(state, person, one);
-      if (!why || why === problem) return [];
+      if (!why || why === channelProblem(state, channelOf(one))) return [];
       return found(`${nameOf(state, one)} of ${state.nickOf(person)}: ${why}`, 'ask them to send themselves a test');
     }),
   );
@@ -138,8 +143,6 @@ function problemsOf({ state, time = state.time }: QueryContext, isConfigured = f
     );
   });
   return [
-    ...(problem ? [found(`no mail is sent: ${problem}`, checkMail, true)] : []),
-    ...(refusal && senderOf(state, 'mail') ? [found(`the latest mail was not sent: ${refusal}`, checkMail)] : []),
     ...unreachable,
     ...failing.slice(0, MAX_LISTED),
     ...(failing.length > MAX_LISTED
@@ -152,23 +155,27 @@ const PROBLEM = { text, advice: text, isProblem: flag };
 
 const problems = query('channel-problems', {
   summary:
-    'gaps in the coverage of webhooks, a failing mail server, groups in which nobody can be reached, and failing contact methods; for admins',
+    'gaps in the coverage of webhooks, failing channels, groups in which nobody can be reached, and failing contact methods; for admins',
   row: PROBLEM,
   answer: (context) => {
     const { state, actor } = context;
     if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see account details');
     const gaps = coverageGaps(state).map(({ text, advice, isProblem }) => ({ text, advice, isProblem }));
-    return [...gaps, ...problemsOf(context)];
+    return [...gaps, ...failingChannels(state), ...problemsOf(context)];
   },
   format: (rows) => listed('problems', rows, (row) => row.text),
 });
 
 const forDoctor = query('channel-checkup', {
-  summary: 'the rows of channel-problems without the gaps, which are health checks; for synod doctor',
+  summary: 'the rows of channel-problems that are not among the health checks; for synod doctor',
   args: { hasMail: flag },
   row: PROBLEM,
   isForGateways: true,
-  answer: (context, { hasMail }) => problemsOf(context, hasMail),
+  // The health checks cover the channels only once all servers are upgraded.
+  answer: (context, { hasMail }) => [
+    ...(context.state.isEnabled(VERSION_0_6) ? [] : failingChannels(context.state, hasMail)),
+    ...problemsOf(context),
+  ],
   format: () => [],
 });
 

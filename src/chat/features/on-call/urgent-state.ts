@@ -12,6 +12,7 @@ import { PersonKey, withoutCommand } from '../../values/ids';
 import { HOUR_MS, URGENT_PER_HOUR } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import type { UrgencyDetails } from '../../values/urgency';
+import { timeEscalation } from '../outbox/statistics';
 
 /**
  * When each budget owner sent their latest urgent messages, on the log's monotonic clock, for the hourly limit. Deleted
@@ -59,6 +60,7 @@ export function inTurns(lists: readonly (readonly number[])[]): readonly number[
 /** Stores an urgent message's row, and tells the clients of the people whom it has paged. */
 export function saveUrgent(application: Application, row: UrgentMessage): void {
   const { state } = application;
+  timeEscalation(application, row);
   state.table(UrgentMessages).put(row);
   for (const { key } of row.called.flatMap((one) => state.personNumbered(one) ?? []))
     application.onAttentionChanged(key, row.room);

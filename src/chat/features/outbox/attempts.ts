@@ -27,6 +27,7 @@ import { MailService, MailSettings, type TransactionalMail, TransactionalMails }
 import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
 import { ChannelOffers, recordOffer } from './senders';
+import { AttemptCounts, countAttempt, PageWaits, ServiceFailures, UnacceptedPages } from './statistics';
 
 /** How long a service is asked whether a page was acknowledged in its app. It covers the longest wait for a repetition. */
 const RECEIPT_MS = 35 * MINUTE_MS;
@@ -70,6 +71,7 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   const { state } = application;
   const { channel, id, sent, ended } = attempt;
   const { person = '', method } = methodNumbered(state, id) ?? {};
+  countAttempt(application, attempt);
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
   const pager = pagerOf(state, method);
@@ -123,8 +125,7 @@ function recordMail(application: Application, person: PersonKey, attempt: Attemp
   const { state } = application;
   const { id, result, problem: refusal } = attempt;
   const isAboutAddress = result !== 'skipped' && result !== 'unavailable';
-  if (isAboutAddress || (result === 'unavailable' && state.isEnabled(VERSION_0_6)))
-    state.table(MailService).merge({ refusal });
+  if (isAboutAddress && !state.isEnabled(VERSION_0_6)) state.table(MailService).merge({ refusal });
   if (isAboutAddress && person) state.table(MailSettings).merge({ person, refusal });
   const mail = state.table(TransactionalMails).get(String(id));
   if (mail?.status === 'waiting') endTransactionalMail(application, mail, result === 'accepted', refusal);
@@ -160,5 +161,5 @@ export const attempts = feature({
     { ...report, ...SINCE },
     { ...offer, ...SINCE },
   ],
-  tables: [ChannelOffers],
+  tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits],
 });

@@ -73,7 +73,7 @@ export const MailService = {
        */
       session: textTo(16),
       problem: Problem,
-      /** Why the mail server refused the latest mail. */
+      /** Why the mail server refused the latest mail. Like `tellAgainAt`, it is written only until all servers are upgraded. */
       refusal: Problem,
       /** When the admins may next be told of a problem, on the log's monotonic clock. */
       tellAgainAt: count,

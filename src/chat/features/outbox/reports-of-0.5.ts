@@ -6,14 +6,21 @@
 import { count, listOf, oneOf, optional, type ValuesOf } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { gatewayCommand, type Result } from '../../rules/feature';
+import { tellAdmins } from '../../rules/notices';
 import { isTest } from '../../rules/notification-tests';
 import type { ChatState } from '../../state/state';
+import { VERSION_0_6 } from '../../values/cluster';
 import type { SessionId } from '../../values/ids';
+import { HOUR_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { refuse } from '../../values/refusals';
 import { recordAttempt } from './attempts';
 import { MAX_NOTIFICATIONS, methodNumbered, PushSender } from './contact-methods';
-import { presentOffer, recordMailServer, senderOf } from './senders';
+import { MailService } from './mail-state';
+import { presentOffer, senderOf } from './senders';
+
+/** The admins are told of a failing mail server at most once in this time. */
+const TELL_AGAIN_MS = 12 * HOUR_MS;
 
 const Positions = listOf(count, MAX_NOTIFICATIONS);
 
@@ -97,12 +104,17 @@ export const sendMail = gatewayCommand(
   'send-mail',
   { problem: Problem },
   (application, { problem }, session): Result => {
-    const { state } = application;
+    const { state, monotonicTime: now } = application;
     const present = presentOffer(state, 'mail');
     const mayTakeOver = !present || (problem === '' && present.problem !== '');
     if (senderOf(state, 'web-push') === '' || (present?.session !== session && !mayTakeOver))
       return refuse('not-push-sender');
     state.table(PushSender).merge({ session });
-    recordMailServer(application, { session, problem });
+    const service = state.table(MailService);
+    service.merge({ session, problem });
+    // Once all servers are upgraded, the channel's health check tells the admins.
+    if (problem === '' || now < service.of().tellAgainAt || state.isEnabled(VERSION_0_6)) return;
+    service.merge({ tellAgainAt: now + TELL_AGAIN_MS });
+    tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
   },
 );

@@ -7,20 +7,16 @@
 import { count, record, textTo } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { isGatewaySession } from '../../rules/feature';
-import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey, SessionId } from '../../values/ids';
-import { HOUR_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { CHANNEL_NAMES, ChannelName } from '../../values/outbox';
 import { type ContactMethod, channelOf, PushSender } from './contact-methods';
 import { MailService, MailSettings } from './mail-state';
 import { pagerOf } from './pager-state';
 
-/** The admins are told of a failing mail server at most once in this time. */
-const TELL_AGAIN_MS = 12 * HOUR_MS;
 /** A push subscription counts as broken after this many failures in a row. */
 const BROKEN_AFTER_FAILURES = 3;
 /** How many gateways' offers are kept for one channel. */
@@ -69,12 +65,18 @@ export function senderOf(state: ChatState, channel: ChannelName): SessionId {
 }
 
 export function noSenderFor(channel: ChannelName): string {
+  if (channel === 'web-push') return 'no gateway is running';
   return `no running gateway ${channel === 'mail' ? 'has a mail server' : `is configured for ${channel}`}`;
 }
 
 /** Why a channel can send nothing now; '' if it can. */
 export function channelProblem(state: ChatState, channel: ChannelName): string {
   return presentOffer(state, channel)?.problem ?? noSenderFor(channel);
+}
+
+/** Why some running gateway cannot use a channel's service, although it is configured for it; '' if all can. */
+export function standbyProblem(state: ChatState, channel: ChannelName): string {
+  return offersOf(state, channel).find(({ session, problem }) => problem && isRunning(state, session))?.problem ?? '';
 }
 
 /** Why a contact method counts as broken; '' if it works. */
@@ -94,15 +96,7 @@ export function recordOffer(application: Application, session: SessionId, channe
   offers.deleteAll(before.filter((one, at) => at >= MAX_OFFERS - 1 || !state.sessions.has(one.session)));
   if (offers.get(`${channel} ${session}`)?.problem !== problem)
     offers.put({ channel, session, problem, number: Math.max(0, ...before.map(({ number }) => number)) + 1 });
-  if (channel === 'mail') recordMailServer(application, presentOffer(state, channel) ?? { session, problem });
-}
-
-/** Records that the chat has a mail server, and tells the admins if that fails. */
-export function recordMailServer(application: Application, { session, problem }: Offer): void {
-  const { state, monotonicTime: now } = application;
-  const service = state.table(MailService);
-  service.merge({ session, problem });
-  if (problem === '' || now < service.of().tellAgainAt) return;
-  service.merge({ tellAgainAt: now + TELL_AGAIN_MS });
-  tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
+  const sender = presentOffer(state, channel) ?? { session, problem };
+  // This row records that the chat has a mail server, also while no gateway runs.
+  if (channel === 'mail') state.table(MailService).merge({ session: sender.session, problem: sender.problem });
 }

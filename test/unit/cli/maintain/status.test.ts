@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
-import { requestGaps } from '../../../../src/cli/common/server-requests';
+import { requestCoverage } from '../../../../src/cli/common/server-requests';
 import { fetchReport, showReport } from '../../../../src/cli/maintain/status';
 import { loadConfig } from '../../../../src/config/load';
 import type { Dealer, Frames, Requester, Transport } from '../../../../src/protocol/transport/transport';
@@ -67,7 +67,7 @@ test('an empty server is shown as recovering if it is a member of a cluster that
 
 test.each([
   [VERSION_0_5, undefined, ['MembersRequest']],
-  [VERSION_0_6, [], ['MembersRequest', 'CoverageRequest']],
+  [VERSION_0_6, { gaps: [], channels: [] }, ['MembersRequest', 'CoverageRequest']],
 ])(
   'a server is asked for the gaps in the coverage only if it knows that request (version %i)',
   async (version, gaps, expected) => {
@@ -91,10 +91,10 @@ test.each([
       const isAboutMembers = request.message.type === 'MembersRequest';
       const message: PeerEnvelope['message'] = isAboutMembers
         ? { type: 'MembersReply', report }
-        : { type: 'CoverageReply', gaps: [] };
+        : { type: 'CoverageReply', gaps: [], channels: [] };
       return codec.encodePeer({ ...request, from: 1, message });
     };
     const transport = { connectRequester: () => ({ sendRequest, close: () => {} }) } as unknown as Transport;
-    expect([await requestGaps(config, [1, 2, 3], transport), asked]).toEqual([gaps, expected]);
+    expect([await requestCoverage(config, [1, 2, 3], transport), asked]).toEqual([gaps, expected]);
   },
 );

@@ -152,3 +152,43 @@ tests:
         exp_alerts:
           - exp_labels: { job: synod, name: paging for webhook 7, severity: critical }
             exp_annotations: { summary: "synod: paging for webhook 7 would wake nobody on call. synod status says why, and what to do." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_check{job="synod", instance="a", subject="channels", name="channel mail"}', values: 2x30 }
+      - { series: 'synod_check{job="synod", instance="a", subject="channels", name="channel ntfy"}', values: 1x30 }
+    alert_rule_test:
+      - { alertname: SynodChannelFails, eval_time: 14m }
+      - alertname: SynodChannelFails
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { job: synod, name: channel mail, severity: critical }
+            exp_annotations: { summary: "synod: channel mail fails, so pages may not arrive. synod status says why, and what to do." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_oldest_unaccepted_page_age_seconds{job="a", instance="1"}', values: 0+60x10 }
+      - { series: 'synod_oldest_unaccepted_page_age_seconds{job="a", instance="2"}', values: 0+60x10 }
+      - { series: 'synod_oldest_unaccepted_page_age_seconds{job="b", instance="1"}', values: 0 60 0x10 }
+    alert_rule_test:
+      - { alertname: SynodPageNotAccepted, eval_time: 2m }
+      - alertname: SynodPageNotAccepted
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { job: a, severity: critical }
+            exp_annotations: { summary: "a has been paging for over two minutes, and no service has accepted a page. Reach those on call in another way, and run synod status." }
+
+  # The two servers of "b" together exceed the limit, but they count the same attempts.
+  - interval: 1m
+    input_series:
+      - { series: 'synod_notification_attempts_total{job="a", instance="1", channel="ntfy", result="unavailable"}', values: 0+1x40 }
+      - { series: 'synod_notification_attempts_total{job="b", instance="1", channel="ntfy", result="unavailable"}', values: 0+1x15 15x25 }
+      - { series: 'synod_notification_attempts_total{job="b", instance="2", channel="ntfy", result="unavailable"}', values: 0+1x15 15x25 }
+      - { series: 'synod_notification_attempts_total{job="b", instance="1", channel="mail", result="rejected"}', values: 0+9x40 }
+    alert_rule_test:
+      - { alertname: SynodChannelOftenUnavailable, eval_time: 15m }
+      - alertname: SynodChannelOftenUnavailable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: a, channel: ntfy, severity: warning }
+            exp_annotations: { summary: "a often could not use the channel ntfy in the last hour, which delays pages. See the log of its gateways." }
