@@ -38,8 +38,10 @@ export class ChannelMonitor {
     this.timer.clear();
   }
 
-  onOutcome({ result, detail }: Outcome): void {
+  /** @param isPagerTest whether the attempt was a pager's test, whose address any member can choose so that it fails */
+  onOutcome({ result, detail }: Outcome, isPagerTest = false): void {
     if (result === 'unavailable') this.pausedUntilMs = this.options.machine.clock.monotonicMs() + PAUSE_MS;
+    if (isPagerTest && result !== 'accepted') return;
     if (result !== 'skipped') this.setProblem(result === 'unavailable' ? detail : '');
   }
 

@@ -9,7 +9,7 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { CHANNEL_NAMES, CHANNELS, type ChannelName, type PageReference } from '../../chat/values/outbox';
+import { CHANNEL_NAMES, CHANNELS, type ChannelName, isPagerService, type PageReference } from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
@@ -256,9 +256,9 @@ export class OutboxSender {
     }
   }
 
-  private noteOutcome({ channel, nick, invitation }: DueNotification, outcome: Outcome): void {
+  private noteOutcome({ channel, kind, nick, invitation }: DueNotification, outcome: Outcome): void {
     const { machine, log } = this.options;
-    this.monitors.get(channel)?.onOutcome(outcome);
+    this.monitors.get(channel)?.onOutcome(outcome, kind === 'test' && isPagerService(channel));
     const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);

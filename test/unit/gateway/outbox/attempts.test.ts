@@ -165,6 +165,14 @@ test('a channel whose service is unavailable pauses for five seconds and reports
   expect(gateway.poll?.request.channels).toContain('pushover');
 });
 
+test("a pager's failed test does not make the gateway give up the channel, because any member can cause one", async () => {
+  const gateway = new Gateway();
+  await gateway.isTold({ due: [{ ...PAGE, kind: 'test' }] });
+  gateway.attempts[0]?.end({ result: 'unavailable', detail: 'answers 500' });
+  await gateway.isTold({});
+  expect(gateway.commands).not.toContainEqual({ type: 'offer-channel', channel: 'pushover', problem: 'answers 500' });
+});
+
 test("a receipt is asked about every five seconds, and an acknowledgement in the service's app is submitted once", async () => {
   const gateway = new Gateway();
   await gateway.isTold({ receipts: [{ channel: 'pushover', ...REFERENCE, receipt: 'r1' }] });
