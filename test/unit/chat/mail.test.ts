@@ -40,9 +40,9 @@ test.each([
   },
 );
 
-test('the admins get one notice about a mail server that fails again and again', () => {
-  const done = withGateways().does(FIRST, offer('down'), offer(), offer('down'));
-  expect(told(done)).toEqual([expect.stringContaining('no mail is sent')]);
+test('the admins get one notice about a mail server that fails again and again, until the health check takes that over', () => {
+  const toldAt = (version?: number) => told(withGateways(version).does(FIRST, offer('down'), offer(), offer('down')));
+  expect([toldAt(VERSION_0_5), toldAt()]).toEqual([[expect.stringContaining('no mail is sent')], []]);
 });
 
 describe('an email address that single sign-on has verified', () => {

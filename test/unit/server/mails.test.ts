@@ -426,7 +426,7 @@ describe('the list of delivery problems for admins', () => {
     ]);
     story.does(GATEWAY, { type: 'send-mail', problem: '' }).does(ANN, urgent('@oncall')).mails('refused');
     expect(story.problems()).toEqual([
-      'the latest mail was not sent: no such user',
+      'the latest mail was not sent, perhaps because of its address: no such user',
       NOBODY,
       'e-mail of bob: no such user',
     ]);
@@ -439,7 +439,7 @@ describe('the list of delivery problems for admins', () => {
     story.mails('unreachable');
     expect(story.problems()).toEqual(['the latest mail was not sent: no such user']);
     story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' });
-    expect(story.problems()).toEqual(['the latest mail was not sent: no']);
+    expect(story.problems()).toEqual(['the latest mail was not sent: no such user']);
     story.passMinutes(0.1).mails();
     expect(story.problems()).toEqual([]);
   });
@@ -458,7 +458,7 @@ describe('the list of delivery problems for admins', () => {
     const story = onCall(new Story().does(BOB, subscribing('phone'))).does(ANN, urgent('@oncall'));
     for (let tries = 0; tries < 3; tries += 1) story.passMinutes(0.2).pushes('failed');
     story.does(ANN, { type: 'acknowledge', room: 'lobby', index: 1 }).passMinutes(0.2).pushes();
-    expect(story.problems()).toEqual([NOBODY, expect.stringMatching(/ of bob: its push service/)]);
+    expect(story.problems()).toEqual([expect.stringContaining('the latest push through push.example was not sent'), NOBODY, expect.stringMatching(/ of bob: its push service/)]);
   });
 });
 

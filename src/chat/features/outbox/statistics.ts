@@ -3,7 +3,7 @@
  * has the same numbers, and a restart loses none.
  */
 
-import { count, listOf, record, text, textTo } from '../../../lib/schema';
+import { count, listOf, optional, record, text, textTo } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { escalationOf, type UrgentMessage, UrgentMessages } from '../../rules/escalations';
 import { isTest } from '../../rules/notification-tests';
@@ -31,9 +31,9 @@ const PUSH_FAILURES = { ofOne: 4, ofAll: 1024, keptMs: 7 * DAY_MS };
 export const ServiceFailures = table('serviceFailures', {
   row: record({
     channel: ChannelName,
-    /** For Web Push, the service's host, and the person whose share of the table the row uses. Otherwise both are empty. */
+    /** For Web Push, the service's host, and the person whose share of the table the row uses. Other channels have neither. */
     host: textTo(253),
-    owner: PersonKey,
+    owner: optional(PersonKey),
     /** Why the service was unavailable for a confirmed address, apart from tests; '' if it was not. */
     outage: Problem,
     /** Why the latest attempt has failed, and when, on the log's monotonic clock. */
@@ -43,7 +43,7 @@ export const ServiceFailures = table('serviceFailures', {
     methods: listOf(count, MAX_FAILING),
   }),
   key: ({ channel, host }) => serviceKey(channel, host),
-  indexes: { owner: ({ owner }) => owner || undefined },
+  indexes: { owner: ({ owner }) => owner },
   bounds: () => ({ rows: PUSH_FAILURES.ofAll + CHANNEL_NAMES.length }),
   expiresAt: ({ host, at }) => (host ? at + PUSH_FAILURES.keptMs : undefined),
   sweepDelayMs: () => DAY_MS,
@@ -123,7 +123,7 @@ function recordFailure({ state, monotonicTime: at }: Application, attempt: Attem
   if (!isConfirmed && result !== 'unavailable') return;
   const before = state.table(ServiceFailures).get(serviceKey(channel, host));
   if (!before && channel === 'web-push' && !(host && mayAddPushFailure(state, person))) return;
-  const { owner = host && person, outage = '', methods = [] } = before ?? {};
+  const { owner = host ? person : undefined, outage = '', methods = [] } = before ?? {};
   const isOfTest = method?.notifications.some((one) => isListed(sent, one) && isTest(state, person, one));
   const ofOthers = methods.filter((one) => (methodNumbered(state, one)?.person ?? person) !== person);
   state.table(ServiceFailures).put({
