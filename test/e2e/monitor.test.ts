@@ -66,6 +66,12 @@ test('the coverage is checked in synod doctor and in the metrics', async () => {
   await untilAnswer('server 1', 'metrics', /^synod_check\{subject="paging",name="paging"\} 0/m);
 });
 
+test('the channels are checked in synod status and in the metrics', async () => {
+  await untilAnswer('server 1', 'metrics', /^synod_check\{subject="channels",name="channel web-push"\} 0/m);
+  const { checks } = JSON.parse((await synod(['status', '--json', '--config', cluster.config])).stdout);
+  expect(checks).toContainEqual(expect.objectContaining({ name: 'channel web-push', level: 'ok' }));
+});
+
 test('a backup is recorded on every server, and shown by synod doctor', async () => {
   const doctor = async () => (await synod(['doctor', '--config', cluster.config])).stdout;
   expect(await doctor()).toMatch(/^warning +backup +the chat has never been backed up/m);

@@ -9,7 +9,13 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { CHANNEL_NAMES, CHANNELS, type ChannelName, isPagerService, type PageReference } from '../../chat/values/outbox';
+import {
+  CHANNEL_NAMES,
+  CHANNELS,
+  type ChannelName,
+  isPagerService,
+  type PageReference,
+} from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';

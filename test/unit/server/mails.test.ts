@@ -458,7 +458,11 @@ describe('the list of delivery problems for admins', () => {
     const story = onCall(new Story().does(BOB, subscribing('phone'))).does(ANN, urgent('@oncall'));
     for (let tries = 0; tries < 3; tries += 1) story.passMinutes(0.2).pushes('failed');
     story.does(ANN, { type: 'acknowledge', room: 'lobby', index: 1 }).passMinutes(0.2).pushes();
-    expect(story.problems()).toEqual([expect.stringContaining('the latest push through push.example was not sent'), NOBODY, expect.stringMatching(/ of bob: its push service/)]);
+    expect(story.problems()).toEqual([
+      expect.stringContaining('the latest push through push.example was not sent'),
+      NOBODY,
+      expect.stringMatching(/ of bob: its push service/),
+    ]);
   });
 });
 

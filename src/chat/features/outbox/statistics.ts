@@ -15,10 +15,9 @@ import { PersonKey } from '../../values/ids';
 import { DAY_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { ATTEMPT_RESULTS, AttemptResult, CHANNEL_NAMES, ChannelName } from '../../values/outbox';
-import type { Attempt } from './attempts';
 import { type ContactMethod, channelOf, methodNumbered } from './contact-methods';
 import { isUnconfirmed } from './pager-state';
-import { isListed } from './queue';
+import { isListed, type QueueUpdate } from './queue';
 
 /** The upper bounds of the histogram of the waits for a first accepted page. */
 export const PAGE_WAIT_BOUNDS_MS = [250, 1000, 2500, 10_000, 30_000, 60_000, 300_000, 900_000];
@@ -26,6 +25,8 @@ export const PAGE_WAIT_BOUNDS_MS = [250, 1000, 2500, 10_000, 30_000, 60_000, 300
 const MAX_FAILING = 8;
 /** Members choose their push services, so the rows for those are limited, and expire. */
 const PUSH_FAILURES = { ofOne: 4, ofAll: 1024, keptMs: 7 * DAY_MS };
+
+type Attempt = QueueUpdate & { readonly id: number; readonly problem: string };
 
 /** A service that has failed, and has accepted nothing since. */
 export const ServiceFailures = table('serviceFailures', {
