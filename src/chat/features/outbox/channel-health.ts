@@ -47,8 +47,12 @@ function mayBeOnCall(state: ChatState, key: PersonKey): boolean {
 }
 
 function adviceOn(channel: ChannelName): string {
-  if (channel === 'web-push') return 'check that a gateway runs, and that its host reaches the internet';
-  return `check the service, its secret, and the setting "${channel === 'mail' ? '' : 'pagers.'}${channel}" in cluster.json`;
+  const setting = channel === 'mail' ? channel : `pagers.${channel}`;
+  const repair =
+    channel === 'web-push'
+      ? "check that the gateways' hosts reach the push service"
+      : `check the service, its secret, and the setting "${setting}" in cluster.json`;
+  return `${repair}. Then let somebody who uses it enter /test: the check passes once the service accepts that`;
 }
 
 function ofChannel(state: ChatState, channel: ChannelName, users: readonly PersonKey[]): Verdict {
@@ -81,8 +85,7 @@ function ofAttempts(state: ChatState, channel: ChannelName, host = ''): Verdict 
   // A failure of addresses ends when those are removed.
   if (!failure || (!failure.outage && failure.methods.length > 0 && people.length === 0))
     return { level: 'ok', text: `the next ${what} can be sent`, advice: '' };
-  const advice = `${adviceOn(channel)}. Then let somebody who uses it enter /test: the check passes once the service accepts that`;
-  const found = (level: Verdict['level'], text: string) => ({ level, text, advice });
+  const found = (level: Verdict['level'], text: string) => ({ level, text, advice: adviceOn(channel) });
   if (failure.outage) return found('problem', `the latest ${what} was not sent: ${failure.outage}`);
   if (people.length > 1) return found('problem', `every ${what} fails, for several people: ${failure.problem}`);
   return found('warning', `the latest ${what} was not sent, perhaps because of its address: ${failure.problem}`);
