@@ -124,7 +124,7 @@ const PLAIN_ADVICE = /^ +onlyInWindow: '.*',$/gm;
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
-    build.onLoad({ filter: /src\/(chat|client\/commands|protocol\/wire)\/[\w/-]+\.ts$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /src\/(chat|client\/commands|protocol\/wire)\/[\w/.-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest, true));
       for (const rule of rules.reverse())
@@ -181,6 +181,7 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
+  ...['PUBLIC_COMMANDS', 'CHANNELS', 'CHANNEL_NAMES', 'MAIL_TEST_RESULTS', 'MAX_METHODS_OF_ONE', 'NOTICE_SENDER', 'Open'],
 ];
 
 /** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */
@@ -215,6 +216,8 @@ function rulesIn(node) {
   if (ts.isVariableDeclaration(node) && SERVER_CONSTANTS.includes(node.name.text)) return [node.initializer];
   if (ts.isVariableDeclaration(node) && node.name.text === 'PAGER_SERVICE_ROWS') return [node.initializer];
   const name = ts.isCallExpression(node) && node.expression.text;
+  // A client sends `pushed` as its `PLACEHOLDER`, so that command keeps its fields.
+  if (name === 'gatewayCommand' && node.arguments[0].text === 'pushed') return [node.arguments[2]];
   if (name === 'gatewayCommand' || isGatewayQuery(node)) return node.arguments.slice(1);
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];

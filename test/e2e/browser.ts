@@ -46,7 +46,7 @@ afterEach(async () => {
 });
 
 interface Settings extends ClusterSettings {
-  readonly programs?: readonly 'irssi'[];
+  readonly programs?: readonly ('irssi' | 'ntfy')[];
   /** Set this to use the full Chromium, because the headless shell cannot show notifications. */
   readonly showsNotifications?: boolean;
   /** Runs before the servers start. */

@@ -16,6 +16,8 @@ interface Shown {
   close(): void;
 }
 
+const GATEWAYS = ['https://a.example/chat/', 'https://b.example/chat/', 'https://c.example/chat/'];
+
 let onScreen: Map<string, Shown>;
 let alerts: string[];
 let tabs: object[];
@@ -65,10 +67,13 @@ beforeEach(() => {
   Object.assign(globalThis, {
     self: { registration, navigator: { locks }, clients: { matchAll: () => tabs, openWindow } },
     indexedDB: { open: () => pending(database, 'onsuccess') },
-    caches: { has: () => true, open: () => cache },
+    caches: { has: () => true, open: () => cache, match: () => Response.json({ gateways: GATEWAYS }) },
   });
 });
-afterEach(() => jest.useRealTimers());
+afterEach(() => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
+});
 
 const urgent = message({ room: 'ops', nick: 'ann', index: 3, position: 7, urgent: true });
 const step = (time: number) => noteOf({ ...urgent, time }, 'bob');
@@ -134,6 +139,30 @@ test('the service worker tells an open tab to send a stored acknowledgement', as
   await onPush(step(1));
   await onClick(onScreen.get('7-1'), 'acknowledge');
   expect([tab.postMessage.mock.calls, openWindow.mock.calls]).toEqual([[['acknowledge']], []]);
+});
+
+test("the Acknowledge button of a pushed page posts its link to one host after another until one takes it, and a tap posts nothing", async () => {
+  await onPush({ ...step(1), pageToken: 'TOKEN' });
+  const shown = onScreen.get('7-1');
+  const posted = jest
+    .spyOn(globalThis, 'fetch')
+    .mockRejectedValueOnce(new Error('the host is down'))
+    .mockResolvedValueOnce(new Response('a gateway of 0.5.0', { status: 404 }))
+    .mockResolvedValue(new Response('Acknowledged'));
+  await onClick(shown, '');
+  await onClick(shown, 'acknowledge');
+  expect(posted.mock.calls.map(([url, options]) => `${options?.method} ${url}`)).toEqual([
+    'POST ack/TOKEN',
+    'POST https://a.example/chat/ack/TOKEN',
+    'POST https://b.example/chat/ack/TOKEN',
+  ]);
+});
+
+test('if no host takes the link of a pushed page, a tab still sends the acknowledgement', async () => {
+  await onPush({ ...step(1), pageToken: 'TOKEN' });
+  jest.spyOn(globalThis, 'fetch').mockRejectedValue(new Error('the host is down'));
+  await onClick(onScreen.get('7-1'), 'acknowledge');
+  expect([openWindow.mock.calls.length, await acknowledged()]).toEqual([1, [{ room: 'ops', index: 3 }]]);
 });
 
 test('a stored acknowledgement is dropped if no tab has sent it by the time the page is repeated', async () => {
