@@ -181,7 +181,15 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
-  ...['PUBLIC_COMMANDS', 'CHANNELS', 'CHANNEL_NAMES', 'MAIL_TEST_RESULTS', 'MAX_METHODS_OF_ONE', 'NOTICE_SENDER', 'Open'],
+  ...[
+    'PUBLIC_COMMANDS',
+    'CHANNELS',
+    'CHANNEL_NAMES',
+    'MAIL_TEST_RESULTS',
+    'MAX_METHODS_OF_ONE',
+    'NOTICE_SENDER',
+    'Open',
+  ],
 ];
 
 /** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */

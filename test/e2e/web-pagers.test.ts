@@ -13,7 +13,9 @@ let ntfy: Awaited<ReturnType<typeof startNtfy>>;
 async function configure(): Promise<void> {
   ntfy = await startNtfy();
   const pushover = await new Pushover().start();
-  cluster.configure((written) => Object.assign(written, { pagers: { ntfy: { url: ntfy.url }, pushover: { url: pushover.url } } }));
+  cluster.configure((written) =>
+    Object.assign(written, { pagers: { ntfy: { url: ntfy.url }, pushover: { url: pushover.url } } }),
+  );
   for (const [file, secret] of Object.entries({ 'ntfy.token': NTFY_TOKEN, 'pushover.token': Pushover.TOKEN }))
     writeFileSync(path.join(path.dirname(cluster.config), 'keys', file), secret, { mode: 0o600 });
 }
@@ -76,7 +78,7 @@ testPage(
     closedLater({ close: () => window.dispose() });
     await window.until(/bob has joined/);
     window.say('/pager ntfy');
-    await window.until(/█.*ntfy: Waiting for you/);
+    await window.until(/ntfy: Waiting for you.*\n.*█/);
     console.log(window.text);
     const bobsTopic = await window.until(/(synod-[0-9a-f]{32})/);
     await fetch(await linkOf(await ntfy.subscribe(bobsTopic), /^Test page for bob/), { method: 'POST' });
@@ -94,7 +96,9 @@ testPage(
     await script.joined();
     script.write(JSON.stringify({ type: 'set-pager', id: 'pager', service: 'ntfy' }));
     const listed = await script.until(({ type, id }) => type === 'answer' && id === 'pager', 'the list of pagers');
-    expect(listed.rows).toContainEqual(expect.objectContaining({ subscribeUrl: expect.stringMatching(/synod-\w{32}/) }));
+    expect(listed.rows).toContainEqual(
+      expect.objectContaining({ subscribeUrl: expect.stringMatching(/synod-\w{32}/) }),
+    );
 
     script.write('/devices token --full');
     const { token } = await script.until(({ type }) => type === 'invited', 'a token');

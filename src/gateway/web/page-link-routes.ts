@@ -23,7 +23,8 @@ const POSTS = { perSecond: 1, burst: 10 };
 const MAX_BUCKETS = 10_000;
 
 const STYLE =
-  ':root{color-scheme:light dark}body{font:1.2rem/1.5 system-ui,sans-serif;max-width:26rem;margin:12vh auto;padding:0 1.2rem}' +
+  ':root{color-scheme:light dark;background:Canvas}body{font:1.2rem/1.5 system-ui,sans-serif;max-width:26rem;margin:12vh auto;padding:0 1.2rem}' +
+  'h1{font-size:1.8rem;line-height:1.2}.done h1{color:#1f9250}.failed h1{color:#dc3b3b}form{margin:2rem 0 3rem}' +
   'button{font:inherit;font-weight:600;width:100%;padding:1.2rem;border:0;border-radius:.6rem;background:#1a56c4;color:#fff}';
 const HEADERS = {
   'content-security-policy': `default-src 'none'; style-src 'sha256-${createHash('sha256').update(STYLE).digest('base64')}'; form-action 'self'; frame-ancestors 'none'`,
@@ -33,10 +34,13 @@ const HEADERS = {
   'access-control-allow-origin': '*',
 };
 
-/** @param body HTML */
-function page(status: number, title: string, body: string): Response {
+/**
+ * @param body HTML
+ * @param look colours the heading, so that somebody who is half asleep can tell success from failure
+ */
+function page(status: number, title: string, body: string, look = status === 200 ? '' : 'failed'): Response {
   const head = `<meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${title}</title><style>${STYLE}</style>`;
-  const html = `<!doctype html><html lang="en">${head}<main><h1>${title}</h1>${body}<p><a href="../">Open the chat</a></p></main></html>\n`;
+  const html = `<!doctype html><html lang="en">${head}<main class="${look}"><h1>${title}</h1>${body}<p><a href="../">Open the chat</a></p></main></html>\n`;
   return respond(html, 'text/html; charset=utf-8', status, HEADERS);
 }
 
@@ -79,7 +83,7 @@ export function pageLinkRoutes(
         ? page(
             200,
             'You were paged',
-            `<p>Acknowledge to say that you are on it. That ends the repetitions.</p>${button('Acknowledge')}`,
+            `<p>Acknowledge to say that you are on it. If the page is not meant for you, ignore it.</p>${button('Acknowledge')}`,
           )
         : invalidLink(),
     )
@@ -96,7 +100,8 @@ export function pageLinkRoutes(
           return page(
             200,
             'Acknowledged',
-            '<p>This page is not repeated. If somebody else was first, it stays theirs.</p>',
+            '<p>The repetitions have ended. If somebody else was first, they stay in charge.</p>',
+            'done',
           );
         },
         failure,

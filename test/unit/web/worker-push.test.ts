@@ -141,7 +141,7 @@ test('the service worker tells an open tab to send a stored acknowledgement', as
   expect([tab.postMessage.mock.calls, openWindow.mock.calls]).toEqual([[['acknowledge']], []]);
 });
 
-test("the Acknowledge button of a pushed page posts its link to one host after another until one takes it, and a tap posts nothing", async () => {
+test('the Acknowledge button of a pushed page posts its link to one host after another until one takes it, and a tap posts nothing', async () => {
   await onPush({ ...step(1), pageToken: 'TOKEN' });
   const shown = onScreen.get('7-1');
   const posted = jest

@@ -11,6 +11,7 @@ import { webMessage } from '../../../../src/gateway/channels/web-push/web-messag
 import { ircMessage } from '../../../../src/gateway/irc/push-message';
 import type { EndedNotification } from '../../../../src/protocol/wire/outbox';
 import { until } from '../../../support/harness/until';
+import { PAGE } from '../../../support/pagers';
 import { ALICE } from '../../chat/world';
 import { certificate, HOST, Phone, type Posted, pushService } from './push-service';
 
@@ -194,6 +195,11 @@ describe('the push payload', () => {
     expect(said({ ...PUSH, ended: [ended('a', 1, 'read'), ended('a', 2, 'quietly')] })).toEqual({ close: ['1-1'] });
   });
 
+  test('of a page says why this person gets it, and has the token of its link', () => {
+    const { payload } = webMessage({ ...messageIn('ops', 'disk full'), page: PAGE, reason: 'You are in @oncall.' });
+    expect(JSON.parse(payload)).toMatchObject({ body: 'disk full\nYou are in @oncall.', pageToken: 'SECRET' });
+  });
+
   test('for Safari closes a notification only if its message was deleted', () => {
     const notifications = [ended('a', 1, 'read'), ended('a', 2, 'deleted'), ended('b', 3, 'other')];
     const message = webMessage({ ...PUSH, address: 'https://web.push.apple.com/one', ended: notifications });
@@ -205,7 +211,9 @@ describe('the push payload', () => {
       for (const length of [8, 27, 128]) {
         const nick = '語'.repeat(length);
         const push = { ...messageIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
-        for (const { payload } of [webMessage(push), ircMessage(push, 'gateway')])
+        const page = { ...PAGE, acknowledgeUrl: `https://chat.example.org/ack/${'t'.repeat(128)}` };
+        const paged = { ...push, page, reason: `You are the fallback (@${nick}); nobody has answered for 15 minutes.` };
+        for (const { payload } of [webMessage(paged), ircMessage(paged, 'gateway')])
           expect(Buffer.byteLength(payload)).toBeLessThanOrEqual(3993);
       }
     }
