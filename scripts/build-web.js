@@ -190,6 +190,8 @@ const SERVER_CONSTANTS = [
     'NOTICE_SENDER',
     'Open',
   ],
+  // Tables that only servers consult. Their values are computed, so esbuild cannot tell that they are unused.
+  ...['NAME_CHARACTERS', 'LONG_WORD', 'PageRecipients', 'FOLLOW_UP_MS', 'SEARCHED', 'WITH_ERASED_TEXT', 'BOTS_JSON'],
 ];
 
 /** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */

@@ -79,11 +79,9 @@ testPage(
     await window.until(/bob has joined/);
     window.say('/pager ntfy');
     await window.until(/ntfy: Waiting for you.*\n.*█/);
-    console.log(window.text);
     const bobsTopic = await window.until(/(synod-[0-9a-f]{32})/);
     await fetch(await linkOf(await ntfy.subscribe(bobsTopic), /^Test page for bob/), { method: 'POST' });
     await window.until(/ntfy: Ready/);
-    console.log(window.text);
 
     const eve = await enter(await invite('eve'));
     await context.grantPermissions(['notifications']);
@@ -100,7 +98,7 @@ testPage(
       expect.objectContaining({ subscribeUrl: expect.stringMatching(/synod-\w{32}/) }),
     );
 
-    script.write('/devices token --full');
+    script.write(JSON.stringify({ type: 'command', text: '/devices token --full' }));
     const { token } = await script.until(({ type }) => type === 'invited', 'a token');
     const setPager = async (body: object, key?: string) => {
       const headers = { authorization: `Bearer ${token}`, ...(key && { 'idempotency-key': key }) };
