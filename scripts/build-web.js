@@ -181,6 +181,8 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
+  // The web app shows a timeline in a dialog, which loads the wording on demand.
+  'timelineLines',
 ];
 
 /**

@@ -1,5 +1,6 @@
 /** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
+import type { ArgsOf } from '../chat/api/queries';
 import type { Command } from '../chat/api/commands';
 import type { QueryCall } from '../chat/api/queries';
 import type { PictureUse } from '../chat/features/files/pictures';
@@ -58,6 +59,8 @@ type ViewEffect =
   /** Show the search results, or the current room's pinned messages. */
   | { readonly type: 'found' }
   | { readonly type: 'pins' }
+  /** Show the timeline of an alert or an urgent message. */
+  | { readonly type: 'timeline'; readonly of: ArgsOf<'timeline'> }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */
   | (Extract<WindowCommand, { readonly type: 'upload' }> & { readonly room: string } & ReplyFields)
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }

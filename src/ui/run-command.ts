@@ -476,6 +476,8 @@ function switchTo(model: ChatModel, room: string): Updated {
 function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
+  if (query.type === 'query' && query.what === 'timeline')
+    return { model: pick(model, undefined), effects: [{ type: 'timeline', of: query.args }] };
   if (query.type !== 'query' || query.what !== 'pins') return { model, effects: [sendQuery(query)] };
   const room = requestedRoom(model, query.args.room);
   // Refuse for other rooms: only members receive deletions, so a deleted pinned message would stay on screen.

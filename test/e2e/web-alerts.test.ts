@@ -74,9 +74,18 @@ testPage(
     await press(card, 'Snooze: Disk full');
     await press(ann, 'For 4 hours');
     await sees(ann, /snoozed by ann until/);
+    await press(card, 'Timeline: Disk full');
+    await sees(ann, 'ann was paged as a member of @oncall, but has no contact method that works', 'dialog');
+    await send('alert', { alerts: [{ key: 'db-4', severity: 'critical' }, ...disks], card: { title: 'Disk full' } });
+    await ann.locator('dialog .entry', { hasText: 'waits until' }).nth(1).waitFor();
+    await inspect(ann, 'timeline');
+    await press(ann.locator('dialog'), 'Close');
+    await say(ann, '/timeline #6');
+    await sees(ann, 'below the severity at which its sender pages', 'dialog');
+    await press(ann.locator('dialog'), 'Close');
 
     await press(ann, '2 firing');
-    await press(ann, 'Show 3 alerts');
+    await press(ann, 'Show 4 alerts');
     await sees(ann, 'db-2', '.panel');
     expect(await ann.locator('.panel .card-title').allTextContents()).toEqual(['Disk full', 'Slow queries']);
     await inspect(ann, 'open-alerts');

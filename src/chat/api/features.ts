@@ -32,6 +32,7 @@ import { threads } from '../features/notifications/threads';
 import { channels } from '../features/on-call/channels';
 import { pagers } from '../features/on-call/pagers';
 import { paging } from '../features/on-call/paging';
+import { timeline } from '../features/on-call/timeline';
 import { unreachable } from '../features/on-call/unreachable';
 import { urgent } from '../features/on-call/urgent';
 import { userGroups } from '../features/on-call/user-groups';
@@ -102,4 +103,5 @@ export const FEATURES = [
   paging,
   attempts,
   pagers,
+  timeline,
 ] as const;

@@ -88,6 +88,13 @@ export const MIN_EXPIRY_MINUTES = 10;
 export const MAX_SNOOZE_MINUTES = 7 * 24 * 60;
 /** The maximum number of people that one step of an escalation pages. */
 export const MAX_PAGED = 64;
+/** How long a timeline is kept after its last entry. */
+export const TIMELINE_DAYS = 14;
+/**
+ * The most entries in the timeline of one message, in one share of a budget owner, and in the cluster. Each budget owner
+ * has one share for the messages that have paged, and one for the others.
+ */
+export const TIMELINE_ENTRIES = { ofMessage: 200, ofMember: 500, ofTrusted: 4000, ofAll: 200_000 } as const;
 /**
  * How many urgent messages of one sender may page people per hour. `trusted` applies to admins, and to bots and
  * webhooks that have a budget of their own.

@@ -37,9 +37,9 @@ export interface MessageAction {
   readonly start?: (message: MessageEvent) => string;
   /**
    * Restricts the messages that the action applies to. With `own`, it defaults to the user's last message if none is
-   * selected. With `alert`, the message must be a firing alert.
+   * selected. With `alert`, the message must be a firing alert. With `paged`, it is offered for any alert or urgent message.
    */
-  readonly of?: 'own' | 'alert';
+  readonly of?: 'own' | 'alert' | 'paged';
 }
 
 export interface JsonForm {

@@ -39,6 +39,11 @@ export const ON_CALL: readonly CommandEntry[] = [
     onMessage: { title: 'Resolve alert', key: 'g', of: 'alert', start: ({ index }) => `/resolve #${index}` },
   },
   {
+    ...takingIndex('timeline', (room, index) => queryRows('timeline', { room, index })),
+    help: 'show who was paged for an alert or an urgent message, and what came of it',
+    onMessage: { title: 'Timeline', key: 'l', of: 'paged' },
+  },
+  {
     name: 'coverage',
     usage: '[WEBHOOK|@GROUP]',
     help: 'show whom each webhook would page now',

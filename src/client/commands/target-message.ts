@@ -2,7 +2,7 @@
 import { needsLookup } from '../../chat/api/commands';
 import type { MessageEvent } from '../session/events';
 import { correctionIn, isCorrection } from '../text/correction';
-import { type Action, post, problem, sendQuery } from './actions';
+import { type Action, post, problem, queryRows, sendQuery } from './actions';
 import { findCommand } from './table';
 
 export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
@@ -41,6 +41,10 @@ export function withTargetMessage(
   if (action.type === 'query' && action.query.type === 'thread' && action.query.index === 0) {
     const { query } = action;
     return anyIn(query.room, (index) => sendQuery({ ...query, index }));
+  }
+  if (action.type === 'query' && action.query.type === 'query' && action.query.what === 'timeline') {
+    const { room, index } = action.query.args;
+    return index ? action : anyIn(String(room), (found) => queryRows('timeline', { room, index: found }));
   }
   if (action.type !== 'command') return action;
   const { command } = action;

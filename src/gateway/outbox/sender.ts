@@ -82,7 +82,7 @@ export class OutboxSender {
       options.machine,
       async ({ channel, receipt }) => (await options.channels[channel]?.isAcknowledged?.(receipt)) ?? false,
       async (page) => {
-        const outcome = await this.connection?.session.post({ type: 'acknowledge-page', ...page });
+        const outcome = await this.connection?.session.post({ type: 'acknowledge-page', ...page, inApp: true });
         return outcome !== undefined && this.connection !== undefined;
       },
     );

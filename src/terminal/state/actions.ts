@@ -31,7 +31,8 @@ export function messageActions({ thread, current, nick }: ChatModel): readonly C
   const room = thread ?? current;
   if (room.highlighted === undefined) return [];
   const selected = messageAt(room, room.highlighted);
-  const commands = MESSAGE_COMMANDS.filter(({ of }) => of !== 'alert' || (selected && isFiring(selected))).map(
+  const applies = { own: true, alert: selected && isFiring(selected), paged: selected?.alert ?? selected?.urgency };
+  const commands = MESSAGE_COMMANDS.filter(({ of }) => !of || applies[of]).map(
     (command): Choice => ({
       label: command.title,
       note: `Alt-${command.key.toUpperCase()}`,

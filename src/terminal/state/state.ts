@@ -83,7 +83,7 @@ export interface DemoPanel {
 
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
 export type WindowEffect =
-  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' }>
+  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' | 'timeline' }>
   /** Quit at once, without waiting for pending posts. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */

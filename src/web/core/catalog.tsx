@@ -1,5 +1,6 @@
 /** The names, titles and icons of the dialogs. Only this file is in the initial bundle; the dialogs themselves are loaded lazily. */
 
+import type { ArgsOf } from '../../chat/api/queries';
 import { isConversation } from '../../chat/values/names';
 import type { Chat } from './chat';
 import { Icon } from './icon';
@@ -34,16 +35,18 @@ export const DIALOGS = {
 export type DialogName = keyof typeof DIALOGS;
 /**
  * Identifies a dialog. It is a name in `DIALOGS`, or an object for the dialog about one person (their profile or their
- * account), one group, or one bot's alert settings.
+ * account), one group, one bot's alert settings, or one message's timeline.
  */
 export type Dialog =
   | DialogName
   | { readonly person: number; readonly isAccount?: true }
   | { readonly group: number | string }
+  | { readonly timelineOf: ArgsOf<'timeline'> }
   | { readonly alertsOf: { readonly nick: string; readonly person: number; readonly isWebhook: boolean } };
 
 export function titleOf(dialog: Dialog): string {
   if (typeof dialog === 'string') return DIALOGS[dialog].title;
+  if ('timelineOf' in dialog) return 'Timeline';
   if ('alertsOf' in dialog) return 'Alert settings';
   return 'group' in dialog ? 'Group' : dialog.isAccount ? 'Manage account' : 'Person';
 }

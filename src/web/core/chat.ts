@@ -514,6 +514,8 @@ export class Chat {
         return void this.copy(effect.text);
       case 'pins':
         return this.navigation.open({ type: 'pins' });
+      case 'timeline':
+        return this.show({ timelineOf: effect.of });
       case 'found':
         return this.navigation.open({ type: 'search' });
       case 'upload':

@@ -27,6 +27,7 @@ import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
 import { Terminal } from './terminal';
+import { Timeline } from './timeline';
 import { UserGroupCard, UserGroups } from './user-groups';
 
 addStyles(styles);
@@ -61,6 +62,7 @@ const VIEWS = {
 function Content({ dialog }: { dialog: Dialog }) {
   if (typeof dialog === 'string') return h(VIEWS[dialog], {});
   if ('group' in dialog) return <UserGroupCard which={dialog.group} />;
+  if ('timelineOf' in dialog) return <Timeline {...dialog.timelineOf} />;
   if ('alertsOf' in dialog) return <AlertSettings {...dialog.alertsOf} />;
   return dialog.isAccount ? <Account who={dialog.person} /> : <Person who={dialog.person} />;
 }

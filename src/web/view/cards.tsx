@@ -130,6 +130,7 @@ function AlertCard(
       {!isClosed && (
         <Body message={message} card={card} alert={alert}>
           {!mayClose && children}
+          {posted && <TimelineButton chat={chat} index={posted.index} title={title} />}
           <span class="actions">
             <UrgentState
               chat={chat}
@@ -176,6 +177,15 @@ function SnoozeButton({ chat, message, title = '' }: { chat: Chat; message: Mess
       onClick={opensMenu(chat, 'Snooze', choices)}
     >
       Snooze
+    </button>
+  );
+}
+
+function TimelineButton({ chat, index, title = '' }: { chat: Chat; index: number; title: string | undefined }) {
+  const show = () => chat.show({ timelineOf: { room: chat.model.current.name, index } });
+  return (
+    <button type="button" class="link" aria-label={`Timeline: ${sanitizeLine(title)}`} onClick={show}>
+      Timeline
     </button>
   );
 }

@@ -46,6 +46,8 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
   else if (pane === 'room') add('thread', 'Open the thread', () => showThread(chat, message));
+  const timelineOf = { room: current.name, index: message.index };
+  if (exists && (message.alert || message.urgency)) add('bell', 'Timeline', () => chat.show({ timelineOf }));
   if (exists && !chat.drafts.isBlocked(pane)) add('quote', 'Quote', () => insertLink(chat, pane, link));
   if (exists) add('next', 'Forward', () => chat.navigation.open({ type: 'switcher', forwarded: link }));
   if (exists && isOwn && !message.cards && !current.preview) add('edit', 'Edit', () => beginEdit(chat, message));

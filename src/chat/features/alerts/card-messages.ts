@@ -27,6 +27,7 @@ import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
+import { addToTimeline } from '../on-call/timeline-state';
 
 /**
  * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as
@@ -87,7 +88,8 @@ interface Changes {
 }
 
 /** Reads a card's alerts, and marks their changes as shown. `by` is the nick of the person who resolves the card by hand, if any. */
-function takeChanges({ state, time, monotonicTime, work }: Application, before: AlertCard, by?: string): Changes {
+function takeChanges(application: Application, before: AlertCard, by?: string): Changes {
+  const { state, time, monotonicTime, work } = application;
   const all = state.table(Alerts).ofMessage(before).sort(byImportance);
   work.chargeScan(state.personNumbered(before.author)?.key ?? '', all.length);
   const news = all.filter(({ isNews }) => isNews);
@@ -108,6 +110,10 @@ function takeChanges({ state, time, monotonicTime, work }: Application, before: 
     listed: all.length > 1 || before.cardKey === SUMMARY ? listOf(all) : undefined,
     revision: state.isEnabled(VERSION_0_6) ? state.position + 1 : undefined,
   };
+  const resolver = by
+    ? ({ via: 'chat', person: state.personNamed(by)?.number } as const)
+    : ({ via: 'monitor' } as const);
+  if (!isOpen) addToTimeline(application, before, [{ what: 'resolved', ...resolver }], before.position === 0);
   const resolvedAt = isOpen ? undefined : monotonicTime;
   const card = { ...before, since, shownAt: monotonicTime, resolvedAt, isBehind: false };
   return { card, content: card.isFull ? { ...card.content, footer: FULL_NOTE } : card.content, status, news };

@@ -6,9 +6,9 @@
 import type { Application, Author } from '../../rules/application';
 import { accountsOf, usedByBudget } from '../../rules/budgets';
 import type { Result } from '../../rules/feature';
-import { groupToPage, trustedGroupOf } from '../../rules/paging-rights';
+import { alertGroupOf, groupToPage, trustedGroupOf } from '../../rules/paging-rights';
 import { type Alert, type AlertCard, AlertCards, Alerts, FLAPPING_MS, SUMMARY } from '../../state/alerts';
-import { escalationKey, PagingCards, TrackedAlerts } from '../../state/paging';
+import { escalationKey, type PagingCard, PagingCards, TrackedAlerts } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey, type TableDeclaration } from '../../state/table';
@@ -35,11 +35,20 @@ import { refuse } from '../../values/refusals';
 import { clipped } from '../../values/text';
 import type { PageRecipients } from '../../values/urgency';
 import { duePage, isAtHourlyLimit, review } from '../on-call/escalation';
-import { onEnded, onFiring, refreshCard } from '../on-call/ownership';
+import { hasOwned, onEnded, onFiring, refreshCard } from '../on-call/ownership';
 import { own, reviewAlerts } from '../on-call/responses';
+import { addToTimeline, type NewEntry } from '../on-call/timeline-state';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
-import { isFiring, type Publish, postCard, SUMMARY_CONTENT, type Touched, updateCard } from './card-messages';
+import {
+  highestSeverity,
+  isFiring,
+  type Publish,
+  postCard,
+  SUMMARY_CONTENT,
+  type Touched,
+  updateCard,
+} from './card-messages';
 import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-0.5';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
@@ -404,6 +413,8 @@ function publishAndPage(
     // A summary card normally collects its changes, but it must show the alert for which it is about to page.
     const isNews = row?.unowned && (!before[at]?.unowned || row.severity !== before[at].severity);
     if (isNews && !isNew && card.cardKey === SUMMARY) touched.card = { ...card, shownAt: 0 };
+    const fired: NewEntry = { what: 'fired', detail: highestSeverity(raised) };
+    if (raised.length > 0) addToTimeline(application, card, [fired, ...whyNoPage(state, card, row)], isNew);
     const firstRun = runs.length;
     publish(touched, pagesAtOnce ? (groupToPage(state, author.number, row.severity)?.number ?? 0) : undefined);
     if (pagesAtOnce) markUrgent(application, firstRun);
@@ -419,8 +430,17 @@ function publishAndPage(
       const alert = reported === 'acknowledged' && state.table(TrackedAlerts).get(alertKey(author.number, room, key));
       return alert && alert.index === index && !alert.owner ? alert : [];
     });
-    if (card) own(application, state.personNumbered(author.number) as Person, alerts);
+    if (card) own(application, state.personNumbered(author.number) as Person, alerts, { via: 'monitor' });
   }
+}
+
+/** Returns the timeline's entry that says why a card has nothing to page for; an empty list if it has. */
+function whyNoPage(state: ChatState, card: AlertCard, row: PagingCard | undefined): readonly NewEntry[] {
+  if (row?.unowned) return [];
+  if (row?.owner && hasOwned(state, card, 'info'))
+    return [{ what: 'not-paged', reason: 'owned', person: row.owner.person }];
+  if (card.author === 0) return [{ what: 'not-paged', reason: 'own-problem' }];
+  return [{ what: 'not-paged', reason: alertGroupOf(state, card.author) ? 'below-threshold' : 'no-group' }];
 }
 
 /** Posts a new card, or updates its message. A summary card shows its changes only every `SUMMARY_MS`. */
@@ -472,7 +492,7 @@ export function resolveByHand(application: Application, card: AlertCard, person:
   if (card.author === 0) {
     const tracked = state.table(TrackedAlerts).ofMessage(card);
     const unowned = tracked.filter(({ owner }) => !owner);
-    own(application, person, unowned);
+    own(application, person, unowned, { via: 'chat' });
   }
   const alerts = state.table(Alerts);
   const firing = alerts.find('firing', messageKey(card));

@@ -55,6 +55,8 @@ import {
   type Page,
 } from './decision';
 import { hasOwned } from './ownership';
+import { type Candidates, recordStep } from './timeline';
+import { addToTimeline, type NewEntry } from './timeline-state';
 import { announce, hasAllowance, inTurns, saveUrgent, useAllowance } from './urgent-state';
 
 /** How long a webhook's recent pages are remembered after the last one. */
@@ -71,6 +73,7 @@ interface Audience {
   readonly isTrusted: boolean;
   /** Whether the admins are paged because nobody in the groups can be reached. */
   readonly needsAdmins?: boolean;
+  readonly inTheirPlace?: readonly Recipient[];
   /** Whether that reaches no admin either, and some are left out because they are not in the room. */
   readonly leavesOutAdmins?: boolean;
 }
@@ -113,7 +116,19 @@ function audienceOf(state: ChatState, cards: readonly PagingCard[], elapsedMs: n
   ];
   const fallbacks = [own, ...others].flatMap((chain) => dueIn(chain).slice(1));
   const leavesOutAdmins = !inTheirPlace.some(isReached) && inTheirPlace.some(({ obstacle }) => obstacle === 'outside');
-  return { people: inTurns(lists), levels, fallbacks, isTrusted, needsAdmins, leavesOutAdmins };
+  return { people: inTurns(lists), levels, fallbacks, isTrusted, needsAdmins, inTheirPlace, leavesOutAdmins };
+}
+
+/** Lists everybody whom a card's page is meant for, including those whom it cannot go to. */
+function candidatesOf({ room, mentioned }: PagingCard, audience: Audience): readonly Candidates[] {
+  const { people, levels, fallbacks, inTheirPlace = [] } = audience;
+  if (isConversation(room)) return [{ role: 'admin', people }];
+  const ofGroups = levels.map((level): Candidates => {
+    const { number: group, members } = level.group;
+    return { role: fallbacks.includes(level) ? 'fallback' : 'member', group, people: members };
+  });
+  const standIns = inTheirPlace.map(({ person }) => person.number);
+  return [...ofGroups, { role: 'named', people: mentioned?.people ?? [] }, { role: 'stand-in', people: standIns }];
 }
 
 /** The capacity in which a person is paged. `stand-in` is an admin in place of a group, and `earlier` somebody who has since left it. */
@@ -250,7 +265,8 @@ function sendPage(application: Application, { carrier, cards, history }: Page, f
     state.table(PagingCards).put({ ...card, paged, shown: card === carrier ? '' : card.shown });
   }
   const { position } = setPaging(application, carrier, recipients);
-  for (const { key } of people) queuePage(state, key, { room, index, position, time });
+  const unrung = people.flatMap(({ key }) => queuePage(state, key, { room, index, position, time }));
+  recordStep(application, carrier, candidatesOf(carrier, audience), audience.people.slice(0, MAX_PAGED), unrung);
   work.chargeRecipients(sender?.key ?? '', people.length);
 }
 
@@ -326,6 +342,13 @@ export function shownAs({ state, byPerson, until, carrier, dueAt }: UrgencyDetai
   return [state, byPerson, until, carrier, dueAt].join();
 }
 
+/** Returns the timeline's entry for a state in which a card has alerts that nobody owns, and yet does not page. */
+function whyWaiting({ state, byPerson, until, carrier, dueAt }: UrgencyDetails): NewEntry {
+  if (byPerson) return { what: 'not-paged', reason: 'maintenance', person: byPerson, until };
+  if (state === 'over-allowance') return { what: 'not-paged', reason: 'hourly-limit' };
+  return { what: 'not-paged', reason: carrier ? 'covered' : 'delayed', carrier, until: dueAt };
+}
+
 /** Announces a card's state if it has changed, and starts or ends the card's urgent message to match. */
 function show(application: Application, card: PagingCard, facts: Facts | undefined): void {
   const { state } = application;
@@ -336,6 +359,7 @@ function show(application: Application, card: PagingCard, facts: Facts | undefin
   if (shown === card.shown) return;
   state.table(PagingCards).put({ ...card, shown });
   if (details.state === 'waiting') setPaging(application, card, facts?.earlier ?? []);
+  else if (card.unowned > 0) addToTimeline(application, card, [whyWaiting(details)]);
   // Every state has a revision, because an alert can lose its owner without an edit of its card.
   const revised = { revision: state.position + 1, ...details };
   announce(application, card, revised, state.personNumbered(details.byPerson ?? 0)?.nick ?? NOTICE_SENDER_NICK);

@@ -21,6 +21,7 @@ import type { MessageId } from '../../state/table';
 import { isAtLeast, OVERFLOW_KEY, SEVERITIES, type Severity } from '../../values/alerts';
 import { DAY_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
+import { addToTimeline } from './timeline-state';
 
 /** An alert that returns within this time keeps its owner, or its place in the escalation. */
 const RETURN_MS = 30 * MINUTE_MS;
@@ -53,8 +54,18 @@ function ownershipOfCopy(state: ChatState, alert: Reported, now: number): Partia
   return copy ? { owner: copy.owner, dueAt: ownerDueAt(copy.owner, now) } : {};
 }
 
+/** Records in its card's timeline that an alert loses its owner. `otherwise` is the reason unless the alert itself shows one. */
+function recordRelease(application: Application, alert: TrackedAlert, otherwise: 'expired' | 'owner-left'): void {
+  const { owner, severity } = alert;
+  if (!owner) return;
+  const ended = owner.snoozedUntil === undefined ? otherwise : 'snooze-over';
+  const reason = isAtLeast(owner.severity, severity) ? ended : 'worsened';
+  addToTimeline(application, alert, [{ what: 'released', person: owner.person, reason }]);
+}
+
 /** Records that an alert is reported as firing. @returns whether its card must be refreshed */
-export function onFiring({ state, time }: Application, alert: Reported): boolean {
+export function onFiring(application: Application, alert: Reported): boolean {
+  const { state, time } = application;
   const { author, room, key, index, severity } = alert;
   const now = toPagingTime(state, time);
   const tracked = state.table(TrackedAlerts);
@@ -64,6 +75,7 @@ export function onFiring({ state, time }: Application, alert: Reported): boolean
   const isSame = known?.owner
     ? stillCovers(state, known.owner, alert, now)
     : known?.index === index && isAtLeast(known.severity, severity);
+  if (known && !isSame) recordRelease(application, { ...known, index, severity }, 'expired');
   if (!known) tracked.put({ ...row, ...ownershipOfCopy(state, alert, now) });
   else if (!isSame) tracked.put(row);
   else if (key === OVERFLOW_KEY && known.owner && !known.owner.snoozedUntil)
@@ -92,10 +104,19 @@ export function takeOwnership(state: ChatState, alerts: readonly TrackedAlert[],
   }
 }
 
+/** Returns the firing ones of these alerts, in the same order on every server. */
+export function firingInOrder(alerts: readonly TrackedAlert[]): readonly TrackedAlert[] {
+  return alerts
+    .filter(({ isFiring }) => isFiring)
+    .sort((a, b) => (TrackedAlerts.key(a) < TrackedAlerts.key(b) ? -1 : 1));
+}
+
 /** Takes these alerts from their owners. They count as raised long ago, so they page without the wait of a follow-up. */
-export function release(state: ChatState, alerts: readonly TrackedAlert[]): void {
+export function release(application: Application, alerts: readonly TrackedAlert[]): void {
+  const { state } = application;
   const tracked = state.table(TrackedAlerts);
   const raised = { revision: state.position + 1, at: 0 };
+  for (const alert of firingInOrder(alerts)) recordRelease(application, alert, 'owner-left');
   for (const alert of alerts) {
     if (alert.isFiring) tracked.put({ ...alert, raised, owner: undefined, dueAt: undefined });
     else tracked.delete(TrackedAlerts.key(alert));

@@ -26,7 +26,7 @@ import { PAGE_REFERENCE } from '../../values/outbox';
 import { PAGER_SERVICE_NAMES, PAGER_SERVICES, PagerService } from '../../values/pager-services';
 import { refuse } from '../../values/refusals';
 import { sendPagerNotice } from '../credentials/sign-in';
-import { addContactMethod, type ContactMethod, methodNumbered } from '../outbox/contact-methods';
+import { addContactMethod, type ContactMethod, channelOf, methodNumbered } from '../outbox/contact-methods';
 import { CONFIRM_MS, type Pager, PagerRings, PagerSetups, Pagers, pagerOf, pagersOf } from '../outbox/pager-state';
 import { queueTestPage } from '../outbox/queue';
 import { contactMethodProblem, senderOf } from '../outbox/senders';
@@ -121,28 +121,33 @@ function acknowledgeTest(application: Application, pager: Pager, { address }: Co
  * A gateway vouches that a page was acknowledged where it was sent: with its link, or in the service's own app. That acts as
  * the page's recipient, so it ends with their contact method and with their access to the room.
  */
-const acknowledgePage = gatewayCommand('acknowledge-page', PAGE_REFERENCE, (application, reference): Result => {
-  const { state } = application;
-  const { index, revision } = reference;
-  const { person: key = '', method } = methodNumbered(state, reference.method) ?? {};
-  const person = state.people.get(key);
-  const room = state.resolveRoom(key, reference.room) ?? '';
-  if (!method || !isReachable(state, person, room) || isLockedOut(state, person.number))
-    return refuse('page-link-ended');
-  const pager = pagerOf(state, method);
-  if (room === conversationKey(key, key) && pager?.test?.index === index)
-    return void acknowledgeTest(application, pager, method);
-  const [card] = state.table(PagingCards).ofMessage({ room, index });
-  if (card) return acknowledgeCard(application, person, card, revision);
-  const [row] = state.table(UrgentMessages).ofMessage({ room, index });
-  if (row && row.state !== 'acknowledged') return void recordAcknowledgement(application, row, person);
-  // The page is over. But if its card was deleted or has expired, a placeholder may be paging instead.
-  const isPaged = state
-    .table(UrgentMessages)
-    .find('asked', person.number)
-    .some((one) => one.room === room);
-  return isPaged && !row ? refuse('page-link-ended') : undefined;
-});
+const acknowledgePage = gatewayCommand(
+  'acknowledge-page',
+  { ...PAGE_REFERENCE, inApp: optional(flag) },
+  (application, reference): Result => {
+    const { state } = application;
+    const { index, revision } = reference;
+    const { person: key = '', method } = methodNumbered(state, reference.method) ?? {};
+    const person = state.people.get(key);
+    const room = state.resolveRoom(key, reference.room) ?? '';
+    if (!method || !isReachable(state, person, room) || isLockedOut(state, person.number))
+      return refuse('page-link-ended');
+    const pager = pagerOf(state, method);
+    if (room === conversationKey(key, key) && pager?.test?.index === index)
+      return void acknowledgeTest(application, pager, method);
+    const way = { via: reference.inApp ? 'app' : 'link', channel: channelOf(method) } as const;
+    const [card] = state.table(PagingCards).ofMessage({ room, index });
+    if (card) return acknowledgeCard(application, person, card, revision, way);
+    const [row] = state.table(UrgentMessages).ofMessage({ room, index });
+    if (row && row.state !== 'acknowledged') return void recordAcknowledgement(application, row, person, way);
+    // The page is over. But if its card was deleted or has expired, a placeholder may be paging instead.
+    const isPaged = state
+      .table(UrgentMessages)
+      .find('asked', person.number)
+      .some((one) => one.room === room);
+    return isPaged && !row ? refuse('page-link-ended') : undefined;
+  },
+);
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 

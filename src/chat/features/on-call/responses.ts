@@ -20,6 +20,7 @@ import {
   type TrackedAlert,
   TrackedAlerts,
   toPagingTime,
+  toWallTime,
 } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
@@ -31,7 +32,8 @@ import { roomLabel } from '../../values/names';
 import { refuse } from '../../values/refusals';
 import { settle } from '../notifications/inbox';
 import { review } from './escalation';
-import { REMINDER_MS, refreshCard, release, takeOwnership } from './ownership';
+import { firingInOrder, REMINDER_MS, refreshCard, release, takeOwnership } from './ownership';
+import { addToTimeline, type NewEntry, type Way } from './timeline-state';
 
 /** How many cards a reminder lists. */
 const MAX_LISTED_CARDS = 8;
@@ -76,12 +78,22 @@ function withCopies(state: ChatState, alerts: readonly TrackedAlert[]): readonly
 }
 
 /** Makes a person the owner of these alerts, and ends their pages. `snoozedUntil` is a paging time. */
-export function own(application: Application, person: Person, shown: readonly TrackedAlert[], snoozedUntil?: number) {
+export function own(
+  application: Application,
+  person: Person,
+  shown: readonly TrackedAlert[],
+  way: Way,
+  snoozedUntil?: number,
+) {
   const { state, time, work } = application;
   const alerts = withCopies(state, shown);
   const owner = { person: person.number, at: toPagingTime(state, time), snoozedUntil };
   work.chargeRows(person.key, alerts.length);
   takeOwnership(state, alerts, owner);
+  const until = snoozedUntil && toWallTime(state, snoozedUntil);
+  const entry: NewEntry = { what: until ? 'snoozed' : 'acknowledged', person: person.number, ...way, until };
+  const cards = new Map(firingInOrder(alerts).map((one) => [messageKey(one), one]));
+  for (const card of cards.values()) addToTimeline(application, card, [entry]);
   reviewAlerts(application, alerts, { ...owner, severity: 'info' });
   // The sweep resolves a test alert that has an owner. Asking for it now spares the tester the wait.
   if (alerts.some(({ key }) => key === TEST_KEY)) application.cleanUp = 'partial';
@@ -94,7 +106,13 @@ export function own(application: Application, person: Person, shown: readonly Tr
  * it must not cover alerts which have joined an acknowledged card since
  * @returns a refusal if the card has changed so that this covers nothing, because its person would think that the page is over
  */
-export function acknowledgeCard(application: Application, person: Person, card: PagingCard, revision?: number): Result {
+export function acknowledgeCard(
+  application: Application,
+  person: Person,
+  card: PagingCard,
+  revision?: number,
+  way: Way = { via: 'chat' },
+): Result {
   const { state, work } = application;
   const seen = revision ?? card.paged?.revision ?? (card.owner ? 0 : state.position);
   const sameSender = state.table(PagingCards).find('author', card.author);
@@ -111,7 +129,7 @@ export function acknowledgeCard(application: Application, person: Person, card: 
   const missesAll = revision !== undefined && alerts.length === 0;
   if (card.unowned > 0 && (missesPage || missesAll)) return refuse('card-has-changed', card.index);
   settle(application, person, card);
-  own(application, person, unowned);
+  own(application, person, unowned, way);
 }
 
 /** Snoozes the alerts that a person saw on a card, or with `until` undefined ends all its snoozes. @returns whether any has changed */
@@ -125,12 +143,12 @@ export function snoozeCard(
   const { state } = application;
   const shown = alertsShown(state, card, until === undefined ? state.position + 1 : revision);
   if (until !== undefined) {
-    own(application, person, shown, until);
+    own(application, person, shown, { via: 'chat' }, until);
     return shown.length > 0;
   }
   const snoozed = withCopies(state, shown).filter(({ owner }) => owner?.snoozedUntil !== undefined);
   application.work.chargeRows(person.key, shown.length);
-  release(state, snoozed);
+  release(application, snoozed);
   reviewAlerts(application, snoozed);
   return snoozed.length > 0;
 }
@@ -168,7 +186,7 @@ export function handleDueAlerts(application: Application): void {
   const due = dueAlerts(state, application);
   const staysOwned = (one: TrackedAlert) => one.isFiring && !one.owner?.snoozedUntil && isWithOwner(state, one);
   const released = due.filter((one) => !staysOwned(one));
-  release(state, released);
+  release(application, released);
   const firing = released.filter(({ isFiring }) => isFiring);
   reviewAlerts(application, firing);
 

@@ -36,6 +36,8 @@ import { queuePage } from '../outbox/queue';
 import { ignores } from '../settings/settings';
 import { hasOpenClient, workingContactMethods } from './coverage';
 import { acknowledgeCard, refuseResponder } from './responses';
+import { type Candidates, recordStep } from './timeline';
+import { addToTimeline, type Way } from './timeline-state';
 import { allowanceOf, announce, inTurns, saveUrgent, UrgentAllowances, useAllowance } from './urgent-state';
 
 /** How long after it was posted an unanswered message stays in the inboxes, and can be acknowledged. */
@@ -90,9 +92,15 @@ export function beginEscalation(
   recipients: PageRecipients,
 ): boolean {
   const row = newRow(application, sender, message, recipients);
-  if (typeof row === 'string') announce(application, message, { state: row });
-  else page(application, row);
-  return typeof row !== 'string';
+  const posted = { ...message, author: sender.number };
+  addToTimeline(application, posted, [{ what: 'posted', person: sender.number }], true);
+  if (typeof row !== 'string') {
+    page(application, row);
+    return true;
+  }
+  addToTimeline(application, posted, [{ what: 'not-paged', reason: row === 'over-allowance' ? 'hourly-limit' : row }]);
+  announce(application, message, { state: row });
+  return false;
 }
 
 /** Whether the recipients of an urgent message include all of these people and groups. */
@@ -169,6 +177,7 @@ function page(application: Application, row: UrgentMessage): void {
   const fallbacks: string[] = [];
   const emptyGroups: string[] = [];
   const lists = [pageable(row.people)];
+  const candidates: Candidates[] = [{ role: 'named', people: row.people }];
   let dueAt = now + URGENT_REPEAT_MS - ((now - postedAt) % URGENT_REPEAT_MS);
   // The loop appends fallback groups to `groups` and visits them too, so a fallback group can in turn escalate to its own fallback.
   for (const { group: number, since, via } of groups) {
@@ -177,6 +186,7 @@ function page(application: Application, row: UrgentMessage): void {
     const found = pageable(group.members);
     work.chargeScan(row.payer, group.members.length);
     lists.push(found);
+    candidates.push({ role: via === 'fallback' ? via : 'member', group: number, people: group.members });
     if (via === 'fallback') fallbacks.push(group.name);
     if (found.length === 0) emptyGroups.push(group.name);
     const { fallback } = group;
@@ -194,8 +204,10 @@ function page(application: Application, row: UrgentMessage): void {
     called: [...new Set([...paged, ...row.called])].slice(0, MAX_PAGED),
     dueAt,
   });
-  for (const person of paged)
-    queuePage(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now });
+  const unrung = paged.flatMap((person) =>
+    queuePage(state, (state.personNumbered(person) as Person).key, { room, index, position, time: now }),
+  );
+  recordStep(application, row, candidates, paged, unrung);
   work.chargeRecipients(row.payer, paged.length);
   const unlessEmpty = (names: readonly string[]) => (names.length > 0 ? names : undefined);
   announce(application, row, {
@@ -228,6 +240,7 @@ export function giveUp(application: Application, row: UrgentMessage, reply: stri
   const { state, runs } = application;
   const { room, index: target, root } = row;
   saveUrgent(application, { ...row, state: 'unanswered' });
+  addToTimeline(application, row, [{ what: 'unanswered' }]);
   announce(application, row, { state: 'unanswered' });
   const to = notified.filter((one) => isReachable(state, state.personNumbered(one), room));
   const details = { bot: true, threadOnly: false, root: root === target ? undefined : root, notified: { mention: to } };
@@ -275,10 +288,11 @@ function takeSteps(application: Application): void {
 
 // ---- Acknowledging ------------------------------------------------------------------------------------------------
 
-export function recordAcknowledgement(application: Application, row: UrgentMessage, person: Person): void {
+export function recordAcknowledgement(application: Application, row: UrgentMessage, person: Person, way: Way): void {
   const [card] = application.state.table(PagingCards).ofMessage(row);
-  if (card) return void acknowledgeCard(application, person, card);
+  if (card) return void acknowledgeCard(application, person, card, undefined, way);
   saveUrgent(application, { ...row, state: 'acknowledged' });
+  addToTimeline(application, row, [{ what: 'acknowledged', person: person.number, ...way }]);
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
   // Under the rules of 0.5.0, a person's acknowledgement also cancels the pages of this sender that are held back for the
@@ -293,7 +307,7 @@ export function acknowledgeFor(application: Application, message: MessageId, aut
   const { state } = application;
   const row = state.table(UrgentMessages).get(messageKey(message));
   if (row && row.state !== 'acknowledged')
-    recordAcknowledgement(application, row, state.personNumbered(author) as Person);
+    recordAcknowledgement(application, row, state.personNumbered(author) as Person, { via: 'monitor' });
 }
 
 /** Ends the escalation of an alert's message, because the alert is resolved. */
@@ -314,7 +328,8 @@ function acknowledgeByReply(application: Application, sender: Person, reply: Eve
   const asked = application.state.table(UrgentMessages).find('asked', sender.number);
   application.work.chargeScan(sender.key, asked.length);
   const answered = asked.filter((row) => row.room === room && (isConversation(room) || row.root === threadOf(reply)));
-  for (const row of answered.sort((a, b) => a.index - b.index)) recordAcknowledgement(application, row, sender);
+  for (const row of answered.sort((a, b) => a.index - b.index))
+    recordAcknowledgement(application, row, sender, { via: 'reply' });
 }
 
 const acknowledge = roomCommand('acknowledge', { index: countFrom(1) }, (request, { index }, room): Result => {
@@ -331,7 +346,7 @@ const acknowledge = roomCommand('acknowledge', { index: countFrom(1) }, (request
     const refusal = isStranger ? refuse('only-people-acknowledge') : refuseResponse(state, room, actor);
     if (refusal) return refusal;
   }
-  if (row.state !== 'acknowledged') recordAcknowledgement(application, row, person);
+  if (row.state !== 'acknowledged') recordAcknowledgement(application, row, person, { via: 'chat' });
 }).publish(
   'acknowledge an urgent message, or the alerts that a card has paged for; if somebody else was first, nothing changes',
 );

@@ -16,6 +16,7 @@ import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
 import { refuse } from '../../values/refusals';
+import { recordPageAttempt } from '../on-call/timeline';
 import {
   channelOf,
   MAX_NOTIFICATIONS,
@@ -72,6 +73,7 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   const { person = '', method } = methodNumbered(state, id) ?? {};
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
+  recordPageAttempt(application, person, method, attempt);
   const pager = pagerOf(state, method);
   const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
   const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
