@@ -1,8 +1,7 @@
 /** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
-import type { ArgsOf } from '../chat/api/queries';
 import type { Command } from '../chat/api/commands';
-import type { QueryCall } from '../chat/api/queries';
+import type { ArgsOf, QueryCall } from '../chat/api/queries';
 import type { PictureUse } from '../chat/features/files/pictures';
 import type { Attachment } from '../chat/values/attachments';
 import type { ReplyFields } from '../chat/values/replies';

@@ -37,7 +37,7 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
     else if (effect.type === 'reveal') state = reveal(state, effect.room, effect.index);
     else if (effect.type === 'found') state = showFound(state);
     else if (effect.type === 'pins') state = { ...state, overlay: { type: 'pins', at: 0, top: 0 } };
-    else if (effect.type === 'timeline') effects.push({ type: 'query', query: queryOf('timeline', effect.of) });
+    else if (effect.type === 'timeline') effects.push(sendQuery(queryOf('timeline', effect.of)));
     else effects.push(effect);
   }
   return { model: state, effects };

@@ -32,7 +32,9 @@ function rowsOf({ state }: World, index = 1, session = CAROL, room = 'ops') {
 function linesOf(...given: Parameters<typeof rowsOf>) {
   const minuteOf = (time: number) => String(Math.floor((time - START_MS) / MINUTE_MS));
   return rowsOf(...given)?.map((row) =>
-    [`${minuteOf(row.time)}: ${formatTimelineRow(row, minuteOf)}`, formatRepetitions(row, minuteOf)].filter(Boolean).join('; '),
+    [`${minuteOf(row.time)}: ${formatTimelineRow(row, minuteOf)}`, formatRepetitions(row, minuteOf)]
+      .filter(Boolean)
+      .join('; '),
   );
 }
 
@@ -89,7 +91,7 @@ describe("a card's timeline", () => {
 
   test.each<[string, (world: World) => unknown, readonly string[]]>([
     [
-      'whose only pager is unconfirmed',
+      'if the only pager is unconfirmed',
       (world) => must(world, BOB, { type: 'unsubscribe', endpoint: endpointOf(BOB) }, setPager()),
       [
         `${BOB_PAGED}, but has no contact method that works`,
@@ -115,11 +117,11 @@ describe("a card's timeline", () => {
       ['0: nobody was paged: bob has opened a maintenance window until 45'],
     ],
     [
-      'whose webhook has no group',
+      'if the webhook has no group',
       (world) => must(world, ALICE, { type: 'set-alert-group', nick: 'monitor', severity: 'critical' }),
       ['0: nobody was paged: no group is set for the alerts of this sender'],
     ],
-  ])('says why a person %s is not woken', (_, prepare, expected) => {
+  ])('says why nobody is woken %s', (_, prepare, expected) => {
     const world = withChannels();
     prepare(world);
     fire(world, CRITICAL);
@@ -168,13 +170,13 @@ describe("a card's timeline", () => {
 describe("an urgent message's timeline", () => {
   test('names those who were not paged, and an acknowledgement by a reply', () => {
     const world = staffed();
-    must(world, ALICE, setGroup('nobody'), setGroup('all', 'dave', 'outsider'));
-    post(world, DAVE, urgent('@bob @all @nobody'));
-    post(world, BOB, { type: 'say', room: 'ops', text: 'on it', target: 1 });
+    must(world, ALICE, setGroup('nobody'), setGroup('team', 'dave', 'outsider'));
+    post(world, DAVE, urgent('@bob @team @nobody'));
+    post(world, BOB, { type: 'say', room: 'ops', kind: 'message', text: 'on it', target: 1 });
     expect(linesOf(world)).toEqual([
       '0: dave posted the urgent message',
       '0: bob was paged by name',
-      '0: outsider is not in the room, and was not paged as a member of @all',
+      '0: outsider is not in the room, and was not paged as a member of @team',
       '0: @nobody is empty',
       '0: bob acknowledged it by replying',
     ]);
@@ -218,8 +220,8 @@ describe('the privacy of a timeline', () => {
 
   test('a guest sees no groups and no people outside their rooms', () => {
     const world = staffed();
-    must(world, ALICE, setGroup('nobody'), setGroup('all', 'bob', 'outsider'));
-    post(world, DAVE, urgent('@all @nobody', 'lobby'));
+    must(world, ALICE, setGroup('nobody'), setGroup('team', 'bob', 'outsider'));
+    post(world, DAVE, urgent('@team @nobody', 'lobby'));
     expect(linesOf(world, 1, GUEST, 'lobby')?.slice(1)).toEqual(['0: bob was paged as a member of a group']);
   });
 
@@ -238,7 +240,7 @@ describe('the end of a timeline', () => {
     [
       "its room's retention",
       (world) => {
-        must(world, DAVE, { type: 'retain', room: 'ops', ageMs: HOUR_MS, confirmed: true });
+        must(world, ALICE, { type: 'join', room: 'ops' }, { type: 'retain', room: 'ops', ageMs: HOUR_MS, confirmed: true });
         for (const _ of [1, 2]) world.sweep(2 * HOUR_MS);
       },
     ],
@@ -270,7 +272,7 @@ describe('the bounds of timelines', () => {
   /** Writes a timeline with this many entries, of a message that has paged. */
   function fill({ state }: World, session: string, index: number, entries: number): void {
     const work = new WorkBudget(1, (one) => one);
-    const application = { state, time: index, monotonicTime: index, work } as Application;
+    const application = { state, time: index, monotonicTime: index, work } as unknown as Application;
     const added = Array.from({ length: entries }, (_, person) => ({ what: 'paged', role: 'named', person }) as const);
     const author = state.people.get(keyFor(session))?.number ?? 0;
     addToTimeline(application, { room: 'ops', index, author }, added, true);
@@ -310,10 +312,9 @@ describe('the bounds of timelines', () => {
     post(world, DAVE, urgent('nobody'));
     fire(world, CRITICAL);
     must(world, BOB, acknowledge(2));
-    const cards = TIMELINE_ENTRIES.ofTrusted / 2 + 1;
+    const cards = TIMELINE_ENTRIES.ofTrusted / 3 + 1;
     for (let card = 0; card < cards; card += 1) {
       if (card % 50 === 49) world.sweep(2 * HOUR_MS);
-      fire(world, { key: `host-${card}`, state: 'resolved', startsAt: 1 });
       fire(world, { key: `host-${card}`, startsAt: 2 });
       fire(world, { key: `host-${card}`, state: 'resolved', startsAt: 2 });
     }

@@ -81,8 +81,8 @@ export function recordStep(
 function whyNotPaged(state: ChatState, person: Person, { room, author }: AuthoredMessage): Reason {
   if (person.state === 'invited') return 'not-joined';
   if (isLockedOut(state, person.number)) return 'locked-out';
-  if (ignores(state, person.key, author)) return 'ignores';
-  return isReachable(state, person, room) ? 'too-many' : 'outside';
+  if (!isReachable(state, person, room)) return 'outside';
+  return ignores(state, person.key, author) ? 'ignores' : 'too-many';
 }
 
 /** Why a page may not wake somebody whom it goes to. Quiet hours depend on a time zone, which the state machine cannot use. */
