@@ -2,7 +2,7 @@
 
 import { counted } from '../../lib/format';
 import { OBSTACLES } from './coverage';
-import { type AttemptResult, CHANNELS } from './outbox';
+import type { AttemptResult } from './outbox';
 import type { Reason, TimelineRow } from './timeline';
 
 const RESULTS: Readonly<Record<AttemptResult, string>> = {
@@ -44,22 +44,10 @@ function reasonsOf({ nick = 'somebody', carrier }: TimelineRow, until: string): 
 
 /** Describes one row in a sentence, without its time and its repetitions. `timeOf` formats a date with the time of day. */
 export function formatTimelineRow(row: TimelineRow, timeOf: (time: number) => string): string {
-  const {
-    what,
-    nick = 'somebody',
-    role,
-    reason,
-    channel,
-    result = 'skipped',
-    via = 'chat',
-    device,
-    detail,
-    count,
-  } = row;
+  const { what, nick = 'somebody', role, reason, channelTitle: title, device, detail, count } = row;
   const until = timeOf(row.until ?? 0);
   const why = reason && reasonsOf(row, until)[reason];
   const group = row.group ? `@${row.group}` : 'a group';
-  const title = channel && CHANNELS[channel].title;
   const method = `${title} to ${nick}${device ? ` (${device})` : ''}`;
   const capacity = {
     named: 'by name',
@@ -74,7 +62,7 @@ export function formatTimelineRow(row: TimelineRow, timeOf: (time: number) => st
     link: `with the link in a page by ${title}`,
     app: `in the app of ${title}`,
     monitor: 'in a report',
-  }[via];
+  }[row.via ?? 'chat'];
   const notPaged = reason === 'empty-group' ? `${group} ${why}` : `${nick} ${why}, and was not paged ${capacity}`;
   return {
     posted: `${nick} posted the urgent message`,
@@ -82,11 +70,11 @@ export function formatTimelineRow(row: TimelineRow, timeOf: (time: number) => st
     paged: `${nick} was paged ${capacity}${why ? `, but ${why}` : ''}`,
     'not-paged': role ? notPaged : `${reason === 'covered' ? 'no page of its own' : 'nobody was paged'}: ${why}`,
     'not-sent': `${method}: not sent, because ${why}`,
-    attempt: `${method}: ${RESULTS[result]}${detail ? ` (${detail})` : ''}`,
+    attempt: `${method}: ${RESULTS[row.result ?? 'skipped']}${detail ? ` (${detail})` : ''}`,
     acknowledged: `${nick} acknowledged it ${way}`,
     snoozed: `${nick} snoozed it until ${until}`,
     released: `${why}`,
-    resolved: via === 'monitor' ? 'its sender resolved it' : `${nick} resolved it by hand`,
+    resolved: row.via === 'monitor' ? 'its sender resolved it' : `${nick} resolved it by hand`,
     unanswered: 'the pages ended without an answer',
     'left-out': count > 0 ? `left out here: ${counted(count, 'further event')}` : 'what happened before is not kept',
   }[what];

@@ -1,7 +1,7 @@
 /** The terms of a timeline, which lists what was done to page somebody for a message, and what came of it (ADR 103). */
 
 import { count, type Of, oneOf, optional, text, type ValuesOf } from '../../lib/schema';
-import { AttemptResult, ChannelName } from './outbox';
+import { AttemptResult } from './outbox';
 
 /**
  * `not-paged` is about one person, one group, or else everybody. `not-sent` is about one contact method of somebody who was
@@ -40,7 +40,6 @@ export const TIMELINE_FIELDS = {
   /** The capacity in which a person is paged. A `stand-in` is an admin in place of groups that reach nobody. */
   role: optional(oneOf(['named', 'member', 'fallback', 'admin', 'stand-in'])),
   reason: optional(Reason),
-  channel: optional(ChannelName),
   result: optional(AttemptResult),
   /** How it was acknowledged. `app` is the app of a pager's service, and `monitor` a report of the alert's own sender. */
   via: optional(oneOf(['chat', 'reply', 'link', 'app', 'monitor'])),
@@ -55,6 +54,9 @@ export const TIMELINE_ROW = {
   ...TIMELINE_FIELDS,
   nick: optional(text),
   group: optional(text),
+  /** The channel's name, and its title on screens. A client need not know every channel. */
+  channel: optional(text),
+  channelTitle: optional(text),
   device: optional(text),
   detail: optional(text),
 };

@@ -2,7 +2,7 @@
 
 import { queryOf } from '../../chat/api/queries';
 import type { MessageEvent } from '../../client/session/events';
-import { noEffects, type Updated } from '../../ui/effects';
+import { noEffects, sendQuery, type Updated } from '../../ui/effects';
 import { scrollTo } from '../../ui/fetch-messages';
 import { findMessage, isHidden, messagesIn } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';

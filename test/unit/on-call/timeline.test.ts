@@ -25,7 +25,7 @@ const urgent = (text: string, room = 'ops'): Command => ({ type: 'say', room, te
 const acknowledge = (index = 1): Command => ({ type: 'acknowledge', room: 'ops', index });
 
 function rowsOf({ state }: World, index = 1, session = CAROL, room = 'ops') {
-  return runQuery(state, keyFor(session), 'timeline', { room, index });
+  return runQuery(state, state.sessions.get(session)?.person ?? keyFor(session), 'timeline', { room, index });
 }
 
 /** Returns a timeline's sentences, each after the minute in which it first happened. */

@@ -13,6 +13,7 @@ import { VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { DAY_MS, TIMELINE_DAYS, TIMELINE_ENTRIES } from '../../values/limits';
 import { Problem } from '../../values/mail';
+import { ChannelName } from '../../values/outbox';
 import { TIMELINE_FIELDS } from '../../values/timeline';
 
 /** A full timeline keeps this many of its first entries for good. */
@@ -28,6 +29,7 @@ const Entry = record({
   person: optional(count),
   group: optional(count),
   method: optional(count),
+  channel: optional(ChannelName),
   detail: optional(Problem),
 });
 export type Entry = Of<typeof Entry>;

@@ -14,6 +14,7 @@ import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
 import { TIMELINE_DAYS } from '../../values/limits';
 import { levelOf } from '../../values/notification-levels';
+import { CHANNELS } from '../../values/outbox';
 import { type Reason, TIMELINE_ROW, type TimelineRow } from '../../values/timeline';
 import { formatRepetitions, formatTimelineRow } from '../../values/timeline-text';
 import { type ContactMethod, channelOf, contactMethodsOf, methodNumbered } from '../outbox/contact-methods';
@@ -146,6 +147,7 @@ function rowOf({ state, actor }: QueryContext, entry: Entry): TimelineRow | [] {
     ...fields,
     nick: person?.nick,
     group: showsGroups ? groupNumbered(state, group)?.name : undefined,
+    channelTitle: entry.channel && CHANNELS[entry.channel].title,
     device: isOwn ? state.credentialWithKey(methodNumbered(state, method)?.method.device ?? '')?.name : undefined,
     detail: isOwn ? entry.detail : publicDetail(entry),
   };
