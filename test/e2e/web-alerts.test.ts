@@ -8,9 +8,9 @@ import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say
 
 const AT_END = `(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - scrollTop - clientHeight < 8)(
   document.querySelector('.room .messages'))`;
-/** A script that does what the service worker does when somebody acknowledges in an outdated notification of message 5. */
+/** A script that does what the service worker does when somebody acknowledges in an outdated notification of message 7. */
 const PRESS_OUTDATED_NOTIFICATION = `caches.open('acknowledgements').then(async (cache) => {
-  await cache.put('tag', Response.json({ room: 'lobby', index: 5, revision: 1, time: Date.now() }));
+  await cache.put('tag', Response.json({ room: 'lobby', index: 7, revision: 1, time: Date.now() }));
   navigator.serviceWorker.dispatchEvent(new MessageEvent('message', { data: 'acknowledge' }));
 })`;
 
@@ -68,7 +68,7 @@ testPage(
     await send('alert', { alerts: [...disks, third], card: { title: 'Disk full', text: 'Less than 1 % is free.' } });
     await sees(ann, /not acknowledged; pages at/);
     await ann.evaluate(PRESS_OUTDATED_NOTIFICATION);
-    await sees(ann, /Not acknowledged: message 5 has changed/, '.toasts');
+    await sees(ann, /Not acknowledged: message 7 has changed/, '.toasts');
     await press(card, 'Acknowledge');
     await sees(ann, /acknowledged by ann/);
     await press(card, 'Snooze: Disk full');
@@ -80,7 +80,7 @@ testPage(
     await ann.locator('dialog .entry', { hasText: 'waits until' }).nth(1).waitFor();
     await inspect(ann, 'timeline');
     await press(ann.locator('dialog'), 'Close');
-    await say(ann, '/timeline #6');
+    await say(ann, '/timeline #8');
     await sees(ann, 'below the severity at which its sender pages', 'dialog');
     await press(ann.locator('dialog'), 'Close');
 

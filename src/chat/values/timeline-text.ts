@@ -54,7 +54,7 @@ export function formatTimelineRow(row: TimelineRow, timeOf: (time: number) => st
     member: `as a member of ${group}`,
     fallback: `as a fallback, in ${group}`,
     admin: 'as an admin',
-    'stand-in': 'as an admin, since nobody on call could be reached',
+    'stand-in': 'as an admin in place of those on call',
   }[role ?? 'named'];
   const way = {
     chat: 'in the chat',

@@ -40,16 +40,19 @@ export function Timeline({ room, index }: ArgsOf<'timeline'>) {
   const { rows, refusal } = useRows('timeline', { room, index });
   if (!rows) return <Placeholder refusal={refusal} />;
   return (
-    <Group hint={HINT}>
-      {rows.map((row) => {
-        const summary = {
-          picture: <Tile icon={ICONS[row.what]} health={healthOf(row)} />,
-          title: formatTimelineRow(row, dateTimeOf),
-          detail: facts(dateTimeOf(row.time), formatRepetitions(row, dateTimeOf)),
-        };
-        if (!row.carrier) return <Entry {...summary} />;
-        return <DialogLink {...summary} to={{ timelineOf: { room, index: row.carrier } }} />;
-      })}
-    </Group>
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a long list must be focusable to scroll with the keyboard
+    <div tabIndex={0}>
+      <Group hint={HINT}>
+        {rows.map((row) => {
+          const summary = {
+            picture: <Tile icon={ICONS[row.what]} health={healthOf(row)} />,
+            title: formatTimelineRow(row, dateTimeOf),
+            detail: facts(dateTimeOf(row.time), formatRepetitions(row, dateTimeOf)),
+          };
+          if (!row.carrier) return <Entry {...summary} />;
+          return <DialogLink {...summary} to={{ timelineOf: { room, index: row.carrier } }} />;
+        })}
+      </Group>
+    </div>
   );
 }

@@ -96,7 +96,7 @@ describe("a card's timeline", () => {
       [
         `${BOB_PAGED}, but has no contact method that works`,
         '0: ntfy to bob: not sent, because this contact method is not confirmed yet',
-        '0: alice was paged as an admin, since nobody on call could be reached',
+        '0: alice was paged as an admin in place of those on call',
       ],
     ],
     [
@@ -240,7 +240,12 @@ describe('the end of a timeline', () => {
     [
       "its room's retention",
       (world) => {
-        must(world, ALICE, { type: 'join', room: 'ops' }, { type: 'retain', room: 'ops', ageMs: HOUR_MS, confirmed: true });
+        must(
+          world,
+          ALICE,
+          { type: 'join', room: 'ops' },
+          { type: 'retain', room: 'ops', ageMs: HOUR_MS, confirmed: true },
+        );
         for (const _ of [1, 2]) world.sweep(2 * HOUR_MS);
       },
     ],
