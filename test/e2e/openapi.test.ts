@@ -109,6 +109,7 @@ test('real API results and events have the fields and types that the OpenAPI doc
   await call('acknowledge-alerts', { ...firing, revision: 0 });
   await call('snooze', { ...firing, minutes: 60 });
   await call('resolve-alert', firing);
+  expect((await call('timeline', firing)).rows.at(-1)).toMatchObject({ what: 'resolved', via: 'chat', count: 1 });
   await call('test-alert', { nick: 'deployer' });
   await call('set-alert-expiry', { nick: 'deployer', minutes: 60 });
   await call('set-health-group', { group: 'oncall', room });

@@ -80,7 +80,7 @@ testPage(
     await ann.locator('dialog .entry', { hasText: 'waits until' }).nth(1).waitFor();
     await inspect(ann, 'timeline');
     await press(ann.locator('dialog'), 'Close');
-    await say(ann, '/timeline #8');
+    await say(ann, '/timeline #9');
     await sees(ann, 'below the severity at which its sender pages', 'dialog');
     await press(ann.locator('dialog'), 'Close');
 

@@ -238,6 +238,7 @@ const QUERIES = `
   urgent-messages    R..     RP.    RP.      R..      ...   ...  ...   ...    ...      ...    ...     ...
   alerts             R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-cards        R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  timeline           R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-settings     yes     yes     .        .        .     .    .     .      .        .      .       .
   coverage           yes     yes    yes       .        .    yes   .     .      .        .      .       .
   called             yes     yes    yes      yes      yes   yes  yes    yes     .        .      .       .
@@ -969,6 +970,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'alerts':
     case 'alert-cards':
       return lists({ room }, `failure in ${room}`);
+    case 'timeline':
+      return Array.from({ length: 12 }, (_, at) => at + 1).some((index) => lists({ room, index }, 'fired'));
     case 'coverage':
       return lists({}, 'webhook') || lists({ nick: 'webhook' }, 'webhook') || lists({ group: 'night' }, 'webhook');
     case 'alert-settings':

@@ -1,7 +1,7 @@
 /** Tests what the timeline of a card or an urgent message records, who may read it, and its bounds (ADR 103). */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { addToTimeline, Timelines } from '../../../src/chat/features/on-call/timeline-state';
+import { addToTimeline, Timelines } from '../../../src/chat/rules/timelines';
 import type { Application } from '../../../src/chat/rules/application';
 import { WorkBudget } from '../../../src/chat/rules/work-budget';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';

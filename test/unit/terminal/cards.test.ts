@@ -114,6 +114,15 @@ describe('an alert', () => {
     expect(resolved()).toMatchObject([{ type: 'resolve-alert', index: 2 }]);
   });
 
+  test('has its timeline fetched by Alt-L, and by /timeline with its number', () => {
+    const story = Story.online().hear(alertMessage(2), alertMessage(3, RESOLVED));
+    const asked = () => story.effects().flatMap((one) => (one.type === 'query' ? one.query : []));
+    story.press('M-l');
+    expect(asked()).toContainEqual({ type: 'query', what: 'timeline', args: { room: 'lobby', index: 3 } });
+    story.enter('/timeline #2');
+    expect(asked()).toContainEqual({ type: 'query', what: 'timeline', args: { room: 'lobby', index: 2 } });
+  });
+
   test("that the user's own script reported is skipped when Up selects a message to edit", () => {
     const own = { nick: 'alice', author: 1, session: OWN };
     const story = Story.online().hear(message({ ...own, index: 2, text: 'typed' }), { ...alertMessage(3), ...own });

@@ -27,7 +27,7 @@ import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
-import { addToTimeline } from '../on-call/timeline-state';
+import { addToTimeline } from '../../rules/timelines';
 
 /**
  * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as

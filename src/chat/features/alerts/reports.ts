@@ -37,7 +37,7 @@ import type { PageRecipients } from '../../values/urgency';
 import { duePage, isAtHourlyLimit, review } from '../on-call/escalation';
 import { hasOwned, onEnded, onFiring, refreshCard } from '../on-call/ownership';
 import { own, reviewAlerts } from '../on-call/responses';
-import { addToTimeline, type NewEntry } from '../on-call/timeline-state';
+import { addToTimeline, type NewEntry } from '../../rules/timelines';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
 import {

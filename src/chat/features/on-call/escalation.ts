@@ -56,7 +56,7 @@ import {
 } from './decision';
 import { hasOwned } from './ownership';
 import { type Candidates, recordStep } from './timeline';
-import { addToTimeline, type NewEntry } from './timeline-state';
+import { addToTimeline, type NewEntry } from '../../rules/timelines';
 import { announce, hasAllowance, inTurns, saveUrgent, useAllowance } from './urgent-state';
 
 /** How long a webhook's recent pages are remembered after the last one. */

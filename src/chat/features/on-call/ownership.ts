@@ -21,7 +21,7 @@ import type { MessageId } from '../../state/table';
 import { isAtLeast, OVERFLOW_KEY, SEVERITIES, type Severity } from '../../values/alerts';
 import { DAY_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
-import { addToTimeline } from './timeline-state';
+import { addToTimeline } from '../../rules/timelines';
 
 /** An alert that returns within this time keeps its owner, or its place in the escalation. */
 const RETURN_MS = 30 * MINUTE_MS;

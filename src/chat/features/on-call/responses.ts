@@ -33,7 +33,7 @@ import { refuse } from '../../values/refusals';
 import { settle } from '../notifications/inbox';
 import { review } from './escalation';
 import { firingInOrder, REMINDER_MS, refreshCard, release, takeOwnership } from './ownership';
-import { addToTimeline, type NewEntry, type Way } from './timeline-state';
+import { addToTimeline, type NewEntry, type Way } from '../../rules/timelines';
 
 /** How many cards a reminder lists. */
 const MAX_LISTED_CARDS = 8;

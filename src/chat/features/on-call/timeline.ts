@@ -1,8 +1,8 @@
-/** Records the steps and the attempts of a page in its message's timeline, and answers the query for it (ADR 103). */
+/** Records the steps of an escalation in its message's timeline, and answers the query for it (ADR 103). */
 
 import { countFrom, nameOrId } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { allowsUrgent, escalationOf } from '../../rules/escalations';
+import { allowsUrgent } from '../../rules/escalations';
 import { type DateOf, feature, listed, type QueryContext, query } from '../../rules/feature';
 import { noSuchRoom, readableRoom } from '../../rules/preconditions';
 import { isLockedOut, isReachable, maySeeGroups, visibleNumbered } from '../../rules/visibility';
@@ -11,7 +11,6 @@ import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNumbered } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
-import type { PersonKey } from '../../values/ids';
 import { TIMELINE_DAYS } from '../../values/limits';
 import { levelOf } from '../../values/notification-levels';
 import { CHANNELS } from '../../values/outbox';
@@ -19,7 +18,6 @@ import { type Reason, TIMELINE_ROW, type TimelineRow } from '../../values/timeli
 import { formatRepetitions, formatTimelineRow } from '../../values/timeline-text';
 import { type ContactMethod, channelOf, contactMethodsOf, methodNumbered } from '../outbox/contact-methods';
 import { isUnconfirmed } from '../outbox/pager-state';
-import type { QueueEntry, QueueUpdate } from '../outbox/queue';
 import { senderOf } from '../outbox/senders';
 import { ignores, Settings } from '../settings/settings';
 import { workingContactMethods } from './coverage';
@@ -30,7 +28,7 @@ import {
   type NewEntry,
   publicDetail,
   Timelines,
-} from './timeline-state';
+} from '../../rules/timelines';
 
 /** How many of the people and groups whom one step has not paged get an entry. */
 const MAX_NOT_PAGED = 32;
@@ -107,29 +105,6 @@ function unsent(state: ChatState, { key, number: person }: Person, unrung: reado
     const reason = whyNotSent(method);
     return reason ? { what: 'not-sent', person, method: method.number, channel: channelOf(method), reason } : [];
   });
-}
-
-/** Records an attempt in the timelines of the pages that it was about. `method` has the queue as it was before the attempt. */
-export function recordPageAttempt(
-  application: Application,
-  key: PersonKey,
-  method: ContactMethod,
-  attempt: QueueUpdate & { readonly detail: string },
-): void {
-  const { state } = application;
-  const { channel, result, detail, sent, ended } = attempt;
-  const pages = method.notifications.flatMap((one) => {
-    const escalation = !one.isReminder && escalationOf(state, key, one);
-    return escalation ? { ...one, escalation } : [];
-  });
-  const isIn = (list: QueueUpdate['sent']) => (page: QueueEntry) => list.some((one) => one.position === page.position);
-  const waiting = pages.filter(({ isShown, escalation }) => !isShown && escalation.state === 'waiting');
-  // A gateway of 0.5.0 reports a refused push as skipped. It does not say which push has failed, but it sends pages first.
-  const isUnnamed = sent.length + ended.length === 0 && result !== 'accepted' && result !== 'skipped';
-  const named = result === 'skipped' ? waiting.filter(isIn([...sent, ...ended])) : pages.filter(isIn(sent));
-  const about = { person: state.people.get(key)?.number, method: method.number, channel, result };
-  const entry: NewEntry = { what: 'attempt', ...about, detail: (result !== 'skipped' && detail) || undefined };
-  for (const { escalation } of isUnnamed ? waiting.slice(0, 1) : named) addToTimeline(application, escalation, [entry]);
 }
 
 // ---- Reading ------------------------------------------------------------------------------------------------------

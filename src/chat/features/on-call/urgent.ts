@@ -37,7 +37,7 @@ import { ignores } from '../settings/settings';
 import { hasOpenClient, workingContactMethods } from './coverage';
 import { acknowledgeCard, refuseResponder } from './responses';
 import { type Candidates, recordStep } from './timeline';
-import { addToTimeline, type Way } from './timeline-state';
+import { addToTimeline, type Way } from '../../rules/timelines';
 import { allowanceOf, announce, inTurns, saveUrgent, UrgentAllowances, useAllowance } from './urgent-state';
 
 /** How long after it was posted an unanswered message stays in the inboxes, and can be acknowledged. */

@@ -16,7 +16,7 @@ import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
 import { refuse } from '../../values/refusals';
-import { recordPageAttempt } from '../on-call/timeline';
+import { recordPageAttempt } from './page-attempts';
 import {
   channelOf,
   MAX_NOTIFICATIONS,

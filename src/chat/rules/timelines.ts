@@ -3,10 +3,10 @@
  * paging reads them, so an evicted timeline changes no page.
  */
 
-import { count, listOf, type Of, optional, record, text } from '../../../lib/schema';
-import type { Application } from '../../rules/application';
-import { budgetOwnerOf, isTrustedToPage } from '../../rules/budgets';
-import { UrgentMessages } from '../../rules/escalations';
+import { count, listOf, type Of, optional, record, text } from '../../lib/schema';
+import type { Application } from './application';
+import { budgetOwnerOf, isTrustedToPage } from './budgets';
+import { UrgentMessages } from './escalations';
 import { maxRoomKeyUnits } from '../../state/rooms';
 import { type MessageId, messageKey, table } from '../../state/table';
 import { VERSION_0_6 } from '../../values/cluster';
