@@ -4,17 +4,17 @@
  */
 
 import { count, listOf, type Of, optional, record, text } from '../../lib/schema';
+import { maxRoomKeyUnits } from '../state/rooms';
+import { type MessageId, messageKey, table } from '../state/table';
+import { VERSION_0_6 } from '../values/cluster';
+import { NOTICE_SENDER, PersonKey } from '../values/ids';
+import { DAY_MS, TIMELINE_DAYS, TIMELINE_ENTRIES } from '../values/limits';
+import { Problem } from '../values/mail';
+import { ChannelName } from '../values/outbox';
+import { TIMELINE_FIELDS } from '../values/timeline';
 import type { Application } from './application';
 import { budgetOwnerOf, isTrustedToPage } from './budgets';
 import { UrgentMessages } from './escalations';
-import { maxRoomKeyUnits } from '../../state/rooms';
-import { type MessageId, messageKey, table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
-import { NOTICE_SENDER, PersonKey } from '../../values/ids';
-import { DAY_MS, TIMELINE_DAYS, TIMELINE_ENTRIES } from '../../values/limits';
-import { Problem } from '../../values/mail';
-import { ChannelName } from '../../values/outbox';
-import { TIMELINE_FIELDS } from '../../values/timeline';
 
 /** A full timeline keeps this many of its first entries for good. */
 const FIRST_ENTRIES = TIMELINE_ENTRIES.ofMessage / 2;

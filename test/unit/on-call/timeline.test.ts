@@ -1,8 +1,8 @@
 /** Tests what the timeline of a card or an urgent message records, who may read it, and its bounds (ADR 103). */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { addToTimeline, Timelines } from '../../../src/chat/rules/timelines';
 import type { Application } from '../../../src/chat/rules/application';
+import { addToTimeline, Timelines } from '../../../src/chat/rules/timelines';
 import { WorkBudget } from '../../../src/chat/rules/work-budget';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS, HOUR_MS, MINUTE_MS, TIMELINE_DAYS, TIMELINE_ENTRIES } from '../../../src/chat/values/limits';

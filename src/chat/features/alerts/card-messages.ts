@@ -5,6 +5,7 @@
  */
 
 import { type Application, type Author, roomOfKey } from '../../rules/application';
+import { addToTimeline } from '../../rules/timelines';
 import { type Alert, type AlertCard, AlertCards, Alerts, SUMMARY } from '../../state/alerts';
 import { isBot } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -27,7 +28,6 @@ import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
-import { addToTimeline } from '../../rules/timelines';
 
 /**
  * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as

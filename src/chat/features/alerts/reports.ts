@@ -7,6 +7,7 @@ import type { Application, Author } from '../../rules/application';
 import { accountsOf, usedByBudget } from '../../rules/budgets';
 import type { Result } from '../../rules/feature';
 import { alertGroupOf, groupToPage, trustedGroupOf } from '../../rules/paging-rights';
+import { addToTimeline, type NewEntry } from '../../rules/timelines';
 import { type Alert, type AlertCard, AlertCards, Alerts, FLAPPING_MS, SUMMARY } from '../../state/alerts';
 import { escalationKey, type PagingCard, PagingCards, TrackedAlerts } from '../../state/paging';
 import type { Person } from '../../state/people';
@@ -37,7 +38,6 @@ import type { PageRecipients } from '../../values/urgency';
 import { duePage, isAtHourlyLimit, review } from '../on-call/escalation';
 import { hasOwned, onEnded, onFiring, refreshCard } from '../on-call/ownership';
 import { own, reviewAlerts } from '../on-call/responses';
-import { addToTimeline, type NewEntry } from '../../rules/timelines';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
 import {

@@ -11,6 +11,7 @@ import type { Application } from '../../rules/application';
 import { type UrgentMessage, UrgentMessages } from '../../rules/escalations';
 import type { Now } from '../../rules/feature';
 import { trustedGroupOf } from '../../rules/paging-rights';
+import { addToTimeline, type NewEntry } from '../../rules/timelines';
 import { isLockedOut } from '../../rules/visibility';
 import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import {
@@ -56,7 +57,6 @@ import {
 } from './decision';
 import { hasOwned } from './ownership';
 import { type Candidates, recordStep } from './timeline';
-import { addToTimeline, type NewEntry } from '../../rules/timelines';
 import { announce, hasAllowance, inTurns, saveUrgent, useAllowance } from './urgent-state';
 
 /** How long a webhook's recent pages are remembered after the last one. */

@@ -4,6 +4,7 @@
  */
 
 import type { Application } from '../../rules/application';
+import { addToTimeline } from '../../rules/timelines';
 import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import {
   escalationKey,
@@ -21,7 +22,6 @@ import type { MessageId } from '../../state/table';
 import { isAtLeast, OVERFLOW_KEY, SEVERITIES, type Severity } from '../../values/alerts';
 import { DAY_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
-import { addToTimeline } from '../../rules/timelines';
 
 /** An alert that returns within this time keeps its owner, or its place in the escalation. */
 const RETURN_MS = 30 * MINUTE_MS;

@@ -10,6 +10,7 @@ import type { Now, Result } from '../../rules/feature';
 import { tell } from '../../rules/notices';
 import { isOutsider, onCallFor, senderName } from '../../rules/paging-rights';
 import { refuseResponse } from '../../rules/preconditions';
+import { addToTimeline, type NewEntry, type Way } from '../../rules/timelines';
 import { isLockedOut, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
 import {
@@ -33,7 +34,6 @@ import { refuse } from '../../values/refusals';
 import { settle } from '../notifications/inbox';
 import { review } from './escalation';
 import { firingInOrder, REMINDER_MS, refreshCard, release, takeOwnership } from './ownership';
-import { addToTimeline, type NewEntry, type Way } from '../../rules/timelines';
 
 /** How many cards a reminder lists. */
 const MAX_LISTED_CARDS = 8;

@@ -5,6 +5,14 @@ import type { Application } from '../../rules/application';
 import { allowsUrgent } from '../../rules/escalations';
 import { type DateOf, feature, listed, type QueryContext, query } from '../../rules/feature';
 import { noSuchRoom, readableRoom } from '../../rules/preconditions';
+import {
+  type AuthoredMessage,
+  addToTimeline,
+  type Entry,
+  type NewEntry,
+  publicDetail,
+  Timelines,
+} from '../../rules/timelines';
 import { isLockedOut, isReachable, maySeeGroups, visibleNumbered } from '../../rules/visibility';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -21,14 +29,6 @@ import { isUnconfirmed } from '../outbox/pager-state';
 import { senderOf } from '../outbox/senders';
 import { ignores, Settings } from '../settings/settings';
 import { workingContactMethods } from './coverage';
-import {
-  type AuthoredMessage,
-  addToTimeline,
-  type Entry,
-  type NewEntry,
-  publicDetail,
-  Timelines,
-} from '../../rules/timelines';
 
 /** How many of the people and groups whom one step has not paged get an entry. */
 const MAX_NOT_PAGED = 32;

@@ -13,6 +13,7 @@ import { allowsUrgent, type UrgentMessage, UrgentMessages, UrgentOptOuts } from 
 import { command, event, feature, listed, personalScope, query, type Result, roomCommand } from '../../rules/feature';
 import { refuseWhileOnCall } from '../../rules/paging-rights';
 import { refuseResponse } from '../../rules/preconditions';
+import { addToTimeline, type Way } from '../../rules/timelines';
 import { isLockedOut, isReachable, mayRead } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
 import { PagingCards } from '../../state/paging';
@@ -37,7 +38,6 @@ import { ignores } from '../settings/settings';
 import { hasOpenClient, workingContactMethods } from './coverage';
 import { acknowledgeCard, refuseResponder } from './responses';
 import { type Candidates, recordStep } from './timeline';
-import { addToTimeline, type Way } from '../../rules/timelines';
 import { allowanceOf, announce, inTurns, saveUrgent, UrgentAllowances, useAllowance } from './urgent-state';
 
 /** How long after it was posted an unanswered message stays in the inboxes, and can be acknowledged. */

@@ -16,7 +16,6 @@ import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
 import { refuse } from '../../values/refusals';
-import { recordPageAttempt } from './page-attempts';
 import {
   channelOf,
   MAX_NOTIFICATIONS,
@@ -25,6 +24,7 @@ import {
   updateContactMethod,
 } from './contact-methods';
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
+import { recordPageAttempt } from './page-attempts';
 import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
 import { ChannelOffers, recordOffer } from './senders';
