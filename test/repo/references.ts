@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { MAX_EXPORTS } from '../../src/chat/features/accounts/exports';
 import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
 import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/values/alerts';
-import { JOIN_LINKS, PAGER_SETUPS, URGENT_PER_HOUR } from '../../src/chat/values/limits';
+import { JOIN_LINKS, PAGER_SETUPS, TIMELINE_ENTRIES, URGENT_PER_HOUR } from '../../src/chat/values/limits';
 import { commandLine } from '../../src/cli/program';
 import { COMMANDS, helpOf } from '../../src/client/commands/table';
 import { DEFAULT_LIMITS, defaultLimits, LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../../src/config/limits';
@@ -189,6 +189,7 @@ export function limits(present: string): string {
     JOIN_LINKS,
     URGENT_PER_HOUR,
     PAGER_SETUPS,
+    TIMELINE_ENTRIES,
     MAX_ALERTS,
     MAX_ALERT_CARDS,
     MAX_HEARTBEATS,
