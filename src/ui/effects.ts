@@ -1,7 +1,7 @@
 /** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
 import type { Command } from '../chat/api/commands';
-import type { QueryCall } from '../chat/api/queries';
+import type { ArgsOf, QueryCall } from '../chat/api/queries';
 import type { PictureUse } from '../chat/features/files/pictures';
 import type { Attachment } from '../chat/values/attachments';
 import type { ReplyFields } from '../chat/values/replies';
@@ -60,6 +60,8 @@ type ViewEffect =
   | { readonly type: 'pins' }
   /** Show the user's pagers. */
   | { readonly type: 'pagers' }
+  /** Show the timeline of an alert or an urgent message. */
+  | { readonly type: 'timeline'; readonly of: ArgsOf<'timeline'> }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */
   | (Extract<WindowCommand, { readonly type: 'upload' }> & { readonly room: string } & ReplyFields)
   | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }

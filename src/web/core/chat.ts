@@ -516,6 +516,8 @@ export class Chat {
         return this.show('notifications');
       case 'pins':
         return this.navigation.open({ type: 'pins' });
+      case 'timeline':
+        return this.show({ timelineOf: effect.of });
       case 'found':
         return this.navigation.open({ type: 'search' });
       case 'upload':

@@ -24,6 +24,7 @@ import {
   updateContactMethod,
 } from './contact-methods';
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
+import { recordPageAttempt } from './page-attempts';
 import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
 import { ChannelOffers, recordOffer, ServerUrl } from './senders';
@@ -74,6 +75,7 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   countAttempt(application, attempt);
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
+  recordPageAttempt(application, person, method, attempt);
   const pager = pagerOf(state, method);
   const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
   const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
