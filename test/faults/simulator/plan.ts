@@ -78,6 +78,7 @@ export const CONDITIONS = [
   'reorder-often',
   'urgent',
   'alerts',
+  'pagers',
   ...ROT,
 ] as const;
 
@@ -149,6 +150,8 @@ export interface Plan {
   readonly hasUrgent: boolean;
   /** Whether the same faults also hit a further cluster, to which monitors report alerts and heartbeats (monitors.ts). */
   readonly hasAlerts: boolean;
+  /** Whether they also hit a cluster that sends pages through all channels, whose services fail (pagers.ts). */
+  readonly hasPagers: boolean;
 }
 
 export interface PlanOptions {
@@ -190,6 +193,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'reorder-often': 0.1,
   urgent: 0.1,
   alerts: 0.08,
+  pagers: 0.04,
   'rotten-journal': 0.2,
   'rotten-snapshot': 0.1,
   'lost-directory': 0.08,
@@ -208,6 +212,7 @@ const OWN_STREAMS: Partial<Record<Condition, number>> = {
   'lost-directory': 92,
   urgent: 96,
   alerts: 98,
+  pagers: 114,
   'reorder-often': 113,
 };
 
@@ -276,6 +281,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     hasGreedy: wanted.has('greedy'),
     hasUrgent: wanted.has('urgent'),
     hasAlerts: wanted.has('alerts'),
+    hasPagers: wanted.has('pagers'),
     lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
     rot: wanted.has('memory') ? [] : ROT.filter((one) => wanted.has(one) && (one !== 'lost-chunk' || !hasSecondLog)),
   };

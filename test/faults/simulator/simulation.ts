@@ -1,5 +1,6 @@
 /** One run: clients post while a seed's faults hit the cluster; then the faults stop and the result is checked. */
 
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { Author } from './author';
 import { VirtualCluster } from './cluster';
@@ -12,6 +13,7 @@ import { unrepairedOn } from './kept-files';
 import type { Member } from './member';
 import { Monitors } from './monitors';
 import { OnCall } from './on-call';
+import { Pagers } from './pagers';
 import { Operator } from './operator';
 import { type FaultKind, type Lasting, type Plan, type Rot, streamOf } from './plan';
 import type { RarePath } from './rare-paths';
@@ -60,18 +62,30 @@ export interface RunResult {
   readonly lines: readonly string[];
 }
 
+/** The scenarios that have a cluster of their own, the condition that enables each, and how its plan differs from the seed's. */
+const SCENARIOS = {
+  urgent: { Team: OnCall, condition: 'hasUrgent', plan: { gateways: 2 } },
+  alerts: { Team: Monitors, condition: 'hasAlerts', plan: { gateways: 0 } },
+  pagers: { Team: Pagers, condition: 'hasPagers', plan: { gateways: 3, storage: 'disk' } },
+} as const;
+type Scenario = keyof typeof SCENARIOS;
+
 export async function simulate(plan: Plan, keepsTrace = false): Promise<RunResult> {
   const trace = new Trace(keepsTrace);
   let result = await new Run(plan, trace).perform('all');
   // These scenarios run on separate clusters, so that their clock jumps and outages do not affect the rest of a seed's run.
-  for (const scenario of [plan.hasUrgent && 'urgent', plan.hasAlerts && 'alerts'] as const) {
-    if (result.violation || !scenario) continue;
+  for (const scenario of Object.keys(SCENARIOS) as readonly Scenario[]) {
+    if (result.violation || !plan[SCENARIOS[scenario].condition]) continue;
     trace.line(0, 'all', `begin anew, for the scenario "${scenario}"`);
-    const own = { ...plan, clients: 1, gateways: scenario === 'urgent' ? 2 : 0, balancers: 2 };
-    const { hash, events, violation, rarePaths } = await new Run(own, trace).perform(scenario);
+    const { hash, events, violation, rarePaths } = await simulateScenario(plan, scenario, trace);
     result = { ...result, hash, events, violation, rarePaths: [...result.rarePaths, ...rarePaths] };
   }
   return result;
+}
+
+/** Runs only one of the scenarios, with the faults of the plan. */
+export function simulateScenario(plan: Plan, scenario: Scenario, trace = new Trace(false)): Promise<RunResult> {
+  return new Run({ ...plan, clients: 1, balancers: 2, ...SCENARIOS[scenario].plan }, trace).perform(scenario);
 }
 
 class Run {
@@ -92,11 +106,13 @@ class Run {
     this.random = streamOf(plan.seed, 5);
   }
 
-  async perform(scenario: 'all' | 'urgent' | 'alerts'): Promise<RunResult> {
+  async perform(scenario: 'all' | Scenario): Promise<RunResult> {
     const { cluster } = this;
     const onRejection = (error: unknown) => cluster.fail('somebody', error);
     process.on('unhandledRejection', onRejection);
     try {
+      // The scenario of the pagers begins before the upgrade that has added them.
+      if (scenario === 'pagers') for (const slot of cluster.servers) slot.version = VERSION_0_5;
       cluster.start();
       await (scenario === 'all'
         ? this.all()
@@ -156,10 +172,9 @@ class Run {
     }
   }
 
-  private async withTeam(scenario: 'urgent' | 'alerts'): Promise<void> {
+  private async withTeam(scenario: Scenario): Promise<void> {
     const { cluster, plan, injector } = this;
-    const Team = scenario === 'urgent' ? OnCall : Monitors;
-    const team = new Team(cluster, plan.seed, (condition, atMs) => this.until(condition, atMs));
+    const team = new SCENARIOS[scenario].Team(cluster, plan.seed, (condition, atMs) => this.until(condition, atMs));
     await team.setUp();
     for (const fault of plan.faults) injector.plan({ ...fault, atMs: cluster.nowMs + fault.atMs });
     if (plan.gateways > 0) this.disturbGateways(streamOf(plan.seed, 72));
