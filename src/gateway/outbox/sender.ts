@@ -9,7 +9,13 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { CHANNEL_NAMES, CHANNELS, type ChannelName, type PageReference } from '../../chat/values/outbox';
+import {
+  CHANNEL_NAMES,
+  CHANNELS,
+  type ChannelName,
+  isPagerService,
+  type PageReference,
+} from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
@@ -232,7 +238,8 @@ export class OutboxSender {
       this.noteOutcome(due, outcome);
       const report = reportOf(due, outcome);
       await session.post(isOld ? downgradeReport(report, kind) : report);
-    }
+    } else if (isPagerService(channel))
+      await session.post({ ...reportOf({ ...due, sent: [], ended: [] }, SKIPPED), aborted: sent[0] });
     this.inFlight.delete(id);
     this.querySoon();
   }

@@ -5,10 +5,12 @@
 
 import { count, listOf, optional, record, type ValuesOf } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
+import { UrgentMessages } from '../../rules/escalations';
 import { feature, gatewayCommand, type Result } from '../../rules/feature';
 import { tell } from '../../rules/notices';
 import { isTest, recordTest } from '../../rules/notification-tests';
 import { Credentials } from '../../state/credentials';
+import { conversationKey } from '../../state/rooms';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
@@ -49,16 +51,17 @@ const ATTEMPT = {
 export type Attempt = ValuesOf<typeof ATTEMPT> & {
   readonly problem: string;
   readonly receipt?: (PageReference & { readonly receipt: string }) | undefined;
+  readonly aborted?: QueueEntry | undefined;
 };
 
 /**
  * The report is taken from any gateway. One that has lost the channel during an attempt has made that attempt all the same,
  * and refusing its report would send the notification again. `receipt` is set for a page that can be acknowledged in the
- * service's own app.
+ * service's own app. `aborted` is a page that the gateway has given up, and that may have reached its pager all the same.
  */
 const report = gatewayCommand(
   'report-attempt',
-  { ...ATTEMPT, receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })) },
+  { ...ATTEMPT, receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })), aborted: optional(QueueEntry) },
   (application, attempt): Result => {
     const { method } = methodNumbered(application.state, attempt.id) ?? {};
     if (method && channelOf(method) !== attempt.channel) return refuse('not-push-sender');
@@ -75,8 +78,10 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   const pager = pagerOf(state, method);
   const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
   const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
+  const isFirst = method.notifications.some((one) => !one.isShown && isListed(sent, one));
   updateQueue(application, person, id, attempt);
-  if (pager) recordAtPager(application, pager, attempt, test !== undefined);
+  if (pager) recordAtPager(application, pager, attempt, { isOfTest: test !== undefined, isFirst });
+  if (pager && !isFirst) recordLateAttempt(application, pager, attempt);
   if (test) endTest(application, person, test, attempt);
 }
 
@@ -92,17 +97,45 @@ function endTest(application: Application, person: PersonKey, test: QueuedNotifi
   }));
 }
 
-/** Records what a pager's service has answered, and which of the pager's pages can still be acknowledged in its app. */
+/**
+ * Handles an attempt that may have reached a pager after another gateway had taken over. If the page was withdrawn meanwhile,
+ * it must be withdrawn again. Otherwise the attempt may have replaced the notification whose receipt is polled, so the page
+ * is sent again unless the attempt has a receipt too.
+ */
+function recordLateAttempt({ state }: Application, pager: Pager, { result, sent, aborted }: Attempt): void {
+  const page = aborted ?? sent[0];
+  if (!page || result === 'rejected') return;
+  const hasLostReceipt = result !== 'accepted' && pager.receipts.some(({ position }) => position === page.position);
+  const asked = state.table(UrgentMessages).find('asked', state.people.get(pager.person)?.number ?? 0);
+  // A page that is over is withdrawn by its position alone, so any message that pages nobody can stand for it.
+  const { room = conversationKey(pager.person, pager.person), index = 0 } =
+    asked.find(({ position }) => position === page.position) ?? {};
+  updateContactMethod(state, pager.method, (method) => {
+    const { notifications: before } = method;
+    const isQueued = before.some(({ position }) => position === page.position);
+    const shown = { room, index, ...page, isShown: true, isDeleted: false, isReminder: false };
+    const kept = before.map((one) =>
+      hasLostReceipt && one.position === page.position ? { ...one, isShown: false } : one,
+    );
+    return { ...method, notifications: isQueued || before.length >= MAX_NOTIFICATIONS ? kept : [...before, shown] };
+  });
+}
+
+/**
+ * Records what a pager's service has answered, and which of the pager's pages can still be acknowledged in its app.
+ * @param how `isFirst` is whether the attempt's notification was still waiting to be sent
+ */
 function recordAtPager(
   { state, monotonicTime: now }: Application,
   pager: Pager,
   attempt: Attempt,
-  isOfTest: boolean,
+  { isOfTest, isFirst }: { readonly isOfTest: boolean; readonly isFirst: boolean },
 ): void {
   const { result, problem, sent, ended, receipt } = attempt;
   const isAccepted = result === 'accepted';
-  // The receipt of an earlier repetition stays until a new one has replaced it, or the page is over.
-  const over = [...ended, ...(isAccepted ? sent : [])].map(({ position }) => position);
+  // The receipt of an earlier repetition stays until a new one has replaced it, or the page is over. Of two duplicates,
+  // either may be the one that rings, so both receipts stay.
+  const over = [...ended, ...(isAccepted && isFirst ? sent : [])].map(({ position }) => position);
   const kept = pager.receipts.filter(({ position, until }) => now < until && !over.includes(position));
   const position = sent[0]?.position ?? 0;
   const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RECEIPT_MS }] : [];

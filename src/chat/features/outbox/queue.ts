@@ -9,9 +9,9 @@ import { isSecurityNoticeOn } from '../../rules/security-notices';
 import { PagingCards } from '../../state/paging';
 import type { ChatState } from '../../state/state';
 import type { MessageId } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER, type PersonKey } from '../../values/ids';
-import { type AttemptResult, CHANNELS, type ChannelName } from '../../values/outbox';
+import { type AttemptResult, CHANNELS, type ChannelName, isPagerService } from '../../values/outbox';
 import {
   type ContactMethod,
   MAX_NOTIFICATIONS,
@@ -32,7 +32,7 @@ export const MAX_NOTIFICATIONS_OF_ROOM = 8;
 /** The initial backoff after a failed attempt. It doubles with each further failure. */
 const FIRST_RETRY_MS = 2000;
 export const MAX_RETRY_MS = 10 * 60_000;
-/** The longest backoff while a page waits to be sent. */
+/** The longest backoff while a page waits to be sent, and for a pager, which may ring until it is told that a page is over. */
 const MAX_PAGE_RETRY_MS = 30_000;
 /**
  * After this many consecutive failures, which take about a day, a contact method's pending notifications are dropped.
@@ -100,9 +100,15 @@ export function queuePage(state: ChatState, person: PersonKey, message: Notified
   return leftOut;
 }
 
-/** Queues a page or a test for one contact method, and clears its backoff. */
+/**
+ * Queues a page or a test for one contact method, and clears its backoff. Earlier failures must not delay the gateway that
+ * takes over after the first attempt either. Only a push subscription keeps them, because they show that it is broken.
+ */
 export function queueAtOnce(state: ChatState, { number }: ContactMethod, message: NotifiedMessage): void {
-  updateContactMethod(state, number, (one) => ({ ...enqueued(state, one, message, false), retryAt: 0 }));
+  updateContactMethod(state, number, (one) => {
+    const failures = rulesOf(one).isOfDevice || !state.isEnabled(VERSION_0_6) ? one.failures : 0;
+    return { ...enqueued(state, one, message, false), failures, retryAt: 0 };
+  });
 }
 
 /** Queues a test page for a pager. It replaces the pager's earlier test, which is then withdrawn. */
@@ -144,7 +150,8 @@ function enqueued(
   const before = method.notifications.filter((one) => one.position !== position);
   // Evict from the same room first, so that a busy room cannot displace others. Prefer a notification that was already shown.
   const others = before.filter((one) => !isTrustedPage(state, one));
-  const ofRoom = others.filter((one) => one.room === room);
+  // A pager may ring until its page is withdrawn, so only a full queue forgets what it was sent.
+  const ofRoom = others.filter((one) => one.room === room && !(one.isShown && isPagerService(method.form)));
   const ofAll = before.length < MAX_NOTIFICATIONS ? [] : others.length > 0 ? others : before;
   const crowd = ofRoom.length >= MAX_NOTIFICATIONS_OF_ROOM ? ofRoom : ofAll;
   const isOrdinary = (one: QueuedNotification) => {
@@ -179,7 +186,8 @@ export function updateQueue({ state, time }: Application, person: PersonKey, num
     if (result !== 'retry' && result !== 'unavailable')
       return { ...method, failures: hasWorked ? 0 : failures, retryAt: 0, notifications: remaining(method, update) };
     if (failures >= MAX_FAILURES) return { ...method, failures: 0, retryAt: 0, notifications: [] };
-    const maxRetryMs = notifications.some(isPaging) ? MAX_PAGE_RETRY_MS : MAX_RETRY_MS;
+    const maxRetryMs =
+      isPagerService(update.channel) || notifications.some(isPaging) ? MAX_PAGE_RETRY_MS : MAX_RETRY_MS;
     return { ...method, failures: failures + 1, retryAt: time + backoff(FIRST_RETRY_MS, maxRetryMs, failures) };
   });
 }

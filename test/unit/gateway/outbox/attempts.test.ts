@@ -121,7 +121,10 @@ test('an attempt whose page was acknowledged meanwhile is aborted, and does not 
   await gateway.isTold({ due: [PAGE] });
   expect((await gateway.polls())?.inFlight).toMatchObject([{ id: 7, page: 40 }]);
   await gateway.isTold({ obsolete: [7] });
-  expect([gateway.attempts[0]?.signal.aborted, gateway.commands]).toEqual([true, []]);
+  expect([gateway.attempts[0]?.signal.aborted, gateway.commands]).toMatchObject([
+    true,
+    [{ result: 'skipped', sent: [], aborted: { position: 40 } }],
+  ]);
   expect(await gateway.polls()).toMatchObject({ inFlight: [], channels: expect.arrayContaining(['pushover']) });
 });
 
