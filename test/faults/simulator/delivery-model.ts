@@ -4,7 +4,7 @@
  *
  * - An address that nobody has confirmed gets one test page, and nothing else.
  * - A gateway does not send a notification again once a service has told it that it was accepted. So each change of a channel's sender
- *   causes at most one duplicate for an address.
+ *   causes at most one duplicate for an address. Only Pushover gets another, if the first gateway's attempt ends without a receipt.
  * - After a page's acknowledgement, a gateway begins at most one attempt for each address, because it may have polled just before. In a
  *   calm cluster it begins none later than `LATE_MS` after the acknowledgement, even if it was frozen meanwhile.
  */
@@ -79,7 +79,10 @@ export class DeliveryModel implements Observer {
     if (this.addresses.get(address)?.state === 'unconfirmed' && kind !== 'code' && !isTheOneTest)
       this.fail(attempt, 'goes to an unconfirmed address');
     if (kind !== 'page') return;
-    if (earlier.some((one) => one.isAnswered && one.gateway === attempt.gateway && isSameStep(one, attempt)))
+    const accepted = earlier.filter(
+      (one) => one.isAnswered && one.gateway === attempt.gateway && isSameStep(one, attempt),
+    );
+    if (accepted.length > this.unansweredAtPushover(attempt))
       this.fail(attempt, 'is sent again although it was accepted');
     const { acknowledgedMs } = this.pageOf(attempt) ?? {};
     if (acknowledgedMs === undefined) return;
@@ -107,10 +110,13 @@ export class DeliveryModel implements Observer {
     return kind === 'page' ? this.pages.get(messages[0]?.index ?? 0) : undefined;
   }
 
-  /** How many times an address has got the latest step of a page beyond the first time. */
+  /** How many times an address has got the latest step of a page beyond the first time, apart from `unansweredAtPushover`. */
   duplicatesOf(page: Page, { address }: Address): number {
-    const isOfStep = ({ notification: one }: Attempt) => one.address === address && one.sent[0]?.time === page.steppedAt;
-    return Math.max(0, this.delivered.filter((one) => this.pageOf(one) === page && isOfStep(one)).length - 1);
+    const isOfStep = ({ notification: one }: Attempt) =>
+      one.address === address && one.sent[0]?.time === page.steppedAt;
+    const all = this.delivered.filter((one) => this.pageOf(one) === page && isOfStep(one));
+    const last = all.at(-1);
+    return last ? all.length - 1 - this.unansweredAtPushover(last) : 0;
   }
 
   /** Lists what is still to come through these channels: pages, the news that a page is over, and acknowledgements. */
@@ -133,15 +139,22 @@ export class DeliveryModel implements Observer {
     return [...pages, ...ends, ...acknowledgements];
   }
 
+  /** An attempt without an answer may have replaced the message whose receipt is polled, so it justifies sending the page again. */
+  private unansweredAtPushover(attempt: Attempt): number {
+    const { channel } = attempt.notification;
+    const isUnanswered = (one: Attempt) =>
+      one !== attempt && !one.isAnswered && one.gateway.isAlive && isSamePage(one, attempt);
+    return channel === 'pushover' ? this.begun.filter(isUnanswered).length : 0;
+  }
+
   /**
-   * Whether no design could know of a delivery: another gateway had taken over and had dealt with the page, and this one has then died or
-   * has never got the service's answer.
+   * Whether no design could know of a delivery: another gateway had taken over and had dealt with the page, and this one has then died.
    */
   private isUnknownToLog(attempt: Attempt): boolean {
     const isOvertaken = this.begun.some(
       (one) => one.gateway !== attempt.gateway && isSamePage(one, attempt) && this.isBefore(one, attempt),
     );
-    return isOvertaken && (!attempt.gateway.isAlive || (!attempt.isAnswered && !attempt.isAborted));
+    return isOvertaken && !attempt.gateway.isAlive;
   }
 
   /** Whether a service has taken one attempt before another that it supersedes or duplicates. */

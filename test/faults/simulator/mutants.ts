@@ -541,6 +541,36 @@ export const mutants: readonly Mutant[] = [
     from: "if (row.state !== 'acknowledged') recordAcknowledgement",
     to: 'recordAcknowledgement',
   }),
+  mutant('an-unconfirmed-pager-is-paged', {
+    path: 'src/chat/features/outbox/pager-state.ts',
+    from: '(one) => !isUnconfirmed(state, one)',
+    to: '() => true',
+  }),
+  mutant('a-pager-is-not-told-that-its-page-is-over', {
+    path: 'src/server/outbox/due.ts',
+    from: "if (ended.length > 0 && (!first || isHeld || heldBy === 'attention'))",
+    to: "if (ended.length > 0 && !first && method.form !== 'webhook')",
+  }),
+  mutant('a-refused-gateway-keeps-its-channel', {
+    path: 'src/gateway/outbox/channel-monitor.ts',
+    from: "this.setProblem(result === 'unavailable' ? detail : '');",
+    to: "this.setProblem('');",
+  }),
+  mutant('a-thawed-gateway-sends-what-it-had-polled', {
+    path: 'src/gateway/outbox/sender.ts',
+    from: 'const isOutdated = watch.end();',
+    to: 'const isOutdated = watch.end() && false;',
+  }),
+  mutant('a-thawed-gateway-completes-its-attempts', {
+    path: 'src/gateway/outbox/stall-watch.ts',
+    from: 'if (this.hasStalled) this.onStall();',
+    to: 'if (this.hasStalled) return;',
+  }),
+  mutant('a-page-after-its-dismissal-keeps-ringing', {
+    path: 'src/chat/features/outbox/attempts.ts',
+    from: 'if (pager && !isFirst) recordLateAttempt(application, pager, attempt);',
+    to: '',
+  }),
   mutant('an-old-report-reopens-an-alert', {
     path: 'src/chat/features/alerts/reports.ts',
     from: 'if (newer !== undefined && newer < 0) {',

@@ -24,8 +24,6 @@ export interface Attempt {
   readonly notification: Notification;
   /** Whether the gateway has been told that the service has taken the notification. */
   isAnswered: boolean;
-  /** Whether the gateway has given it up before the service's answer. */
-  isAborted?: boolean;
   /** Set if Pushover has taken it as a page. */
   receipt?: string;
 }
@@ -97,7 +95,6 @@ export class NotificationService {
     if (this.obeysAbort)
       signal.addEventListener('abort', () => {
         cancel();
-        attempt.isAborted = true;
         resolve(this.failure('the request was aborted'));
       });
     this.observer.onBegin(attempt);

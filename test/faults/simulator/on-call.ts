@@ -350,7 +350,8 @@ export class OnCall {
           let onTaken = () => {};
           try {
             if (room === ROOM) onTaken = model.onPush(machine.pid, nick, index, time);
-            if (room === ALERTS_ROOM && isUrgent) onTaken = this.alerts.model.onPush(nick, room, index, true);
+            if (room === ALERTS_ROOM && isUrgent)
+              onTaken = this.alerts.model.onNotified(nick, 'web-push', room, index, true);
           } catch (error) {
             cluster.fail('a push', error);
           }

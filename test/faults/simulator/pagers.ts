@@ -6,8 +6,8 @@
 
 import { createHash } from 'node:crypto';
 import type { Command } from '../../../src/chat/api/commands';
-import { Pagers as PagerRows } from '../../../src/chat/features/outbox/pager-state';
 import { Contacts } from '../../../src/chat/features/outbox/contact-methods';
+import { Pagers as PagerRows } from '../../../src/chat/features/outbox/pager-state';
 import { ChannelOffers, senderOf } from '../../../src/chat/features/outbox/senders';
 import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { CHANNEL_NAMES, type ChannelName, type PageReference } from '../../../src/chat/values/outbox';
@@ -90,8 +90,7 @@ export class Pagers {
       const login = { nick, device: 'phone', history: 0 };
       const number = at === 0 ? FIRST_ADMIN.number : 9400 + at;
       const machine = cluster.process(new Host(nick));
-      const open = (hooks: SessionHooks) =>
-        connect(cluster, machine, number, { ...login, ...hooks });
+      const open = (hooks: SessionHooks) => connect(cluster, machine, number, { ...login, ...hooks });
       this.people.set(nick, new ChatSession(open, { onEvent: () => {} }));
     }
   }
@@ -308,7 +307,12 @@ export class Pagers {
     if (channel === 'web-push' || (channel === 'pushover' && services.pushover.ringing.get(pageId) !== attempt)) return;
     const isNew = kind === 'test' && model.addresses.get(address)?.state === 'unconfirmed';
     for (const one of model.addresses.values())
-      if (isNew && one.nick === nick && one.channel === channel && (one.address === address || one.state === 'confirmed'))
+      if (
+        isNew &&
+        one.nick === nick &&
+        one.channel === channel &&
+        (one.address === address || one.state === 'confirmed')
+      )
         one.state = 'uncertain';
     if (channel === 'pushover') return this.acknowledgeInApp(attempt);
     const reference: PageReference = JSON.parse(decodeURIComponent(page?.acknowledgeUrl.split('/').at(-1) ?? ''));
@@ -344,7 +348,12 @@ export class Pagers {
     cluster.note(process.host.name, isFrozen ? 'freezes' : 'dies');
     if (isFrozen) return process.pause(FROZEN_MS);
     process.kill();
-    cluster.gateways[cluster.gateways.indexOf(gateway)] = new VirtualGateway(cluster, process.host.name, undefined, home);
+    cluster.gateways[cluster.gateways.indexOf(gateway)] = new VirtualGateway(
+      cluster,
+      process.host.name,
+      undefined,
+      home,
+    );
     this.startSenders();
   }
 
@@ -368,13 +377,20 @@ export class Pagers {
   /** Whether every gateway is connected, has no attempt in flight and pauses no channel, and nothing waits for a retry. */
   private isIdle(): boolean {
     const { chat } = this.cluster.checks;
-    const methods = chat.table(Contacts).rows().flatMap((one) => one.methods);
+    const methods = chat
+      .table(Contacts)
+      .rows()
+      .flatMap((one) => one.methods);
     return (
       methods.every(({ retryAt }) => retryAt <= this.cluster.wallMs || retryAt > this.cluster.wallMs + RECOVERED_MS) &&
       this.cluster.gateways.every((gateway) => {
-        const { connection, inFlight, monitors } = this.gateways.get(gateway)?.sender as Sender;
+        const { connection, inFlight, monitors } = (this.gateways.get(gateway) as { sender: Sender }).sender;
         const isPausing = [...monitors.values()].some(({ pauseMs }) => pauseMs > 0);
-        return chat.sessions.get(connection?.client.session.identity.session ?? '')?.online && inFlight.size === 0 && !isPausing;
+        return (
+          chat.sessions.get(connection?.client.session.identity.session ?? '')?.online &&
+          inFlight.size === 0 &&
+          !isPausing
+        );
       })
     );
   }
@@ -404,7 +420,9 @@ export class Pagers {
   private senderOf(channel: ChannelName): VirtualGateway | undefined {
     const { gateways, checks } = this.cluster;
     const session = senderOf(checks.chat, channel);
-    return gateways.find((one) => this.gateways.get(one)?.sender.connection?.client.session.identity.session === session);
+    return gateways.find(
+      (one) => this.gateways.get(one)?.sender.connection?.client.session.identity.session === session,
+    );
   }
 
   private workingOffers(channel: ChannelName): number {

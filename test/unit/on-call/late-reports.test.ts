@@ -82,3 +82,11 @@ test('the failures of an earlier page do not delay the second attempt at a new o
   pass(world, 2000);
   expect(listed(dueBy(world, 'pushover'))).toEqual(['page to bob']);
 });
+
+test('a pager is told of the end of a page whose latest repetition its service has rejected', () => {
+  const { world, page } = paged();
+  pass(world, 5 * 60_000);
+  expect(listed(sendBy(world, 'pushover', 'rejected'))).toEqual(['page to bob']);
+  must(world, GATEWAY, linkOf(page));
+  expect(listed(dueBy(world, 'pushover'))).toEqual(['dismissal to bob']);
+});

@@ -197,7 +197,8 @@ function remaining(
   method: ContactMethod,
   { channel, result, sent, ended }: QueueUpdate,
 ): readonly QueuedNotification[] {
-  const staysShown = result === 'accepted' && CHANNELS[channel].withdraws;
+  // A pager whose service refuses a repetition may still be ringing for an earlier one.
+  const staysShown = (result === 'accepted' && CHANNELS[channel].withdraws) || isPagerService(channel);
   return method.notifications.flatMap((one) => {
     if (isListed(ended, one)) return [];
     if (!isListed(sent, one)) return one;

@@ -1,7 +1,6 @@
-/** Runs a chat under the eyes of the paging model. It acts as the leader, which sweeps, and as the gateway, which pushes. */
+/** Runs a chat under the eyes of the paging model. It acts as the leader, which sweeps, and gateways.ts sends its notifications. */
 
 import type { Command, Entry } from '../../../../src/chat/api/commands';
-import { Contacts } from '../../../../src/chat/features/outbox/contact-methods';
 import { AlertCards, Alerts, SUMMARY } from '../../../../src/chat/state/alerts';
 import { isSweepDue } from '../../../../src/chat/sweep';
 import { asPerson } from '../../../../src/chat/values/actor';
@@ -9,16 +8,15 @@ import { alertKey } from '../../../../src/chat/values/alerts';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import { DAY_MS, FIRST_LIMITS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { resolveTexts } from '../../../../src/server/clients/resolve';
-import { dueOf } from '../../../../src/server/outbox/due';
 import { keyFor } from '../../../support/people';
 import { GATEWAY } from '../on-call';
 import { runQuery } from '../queries';
-import { VAPID } from '../subscribing';
 import { ALICE, code, type Done, id, World } from '../world';
+import { Gateways, type Link } from './gateways';
 import { PagingModel } from './model';
 
 /** The log keeps this many of its latest lines for the message of a failure. */
-const SHOWN_LINES = 60;
+const SHOWN_LINES = 100;
 const SUMMARY_TITLE = 'Further alerts';
 
 /** A card as a client showed it at some time. */
@@ -34,6 +32,7 @@ export class WatchedChat {
   readonly shown: Shown[] = [];
   readonly pages: Shown[] = [];
   private readonly world = new World({ ...FIRST_LIMITS, sessionTtlMs: 365 * DAY_MS });
+  readonly gateways: Gateways;
   private readonly sessions = new Map<string, string>();
   /** The accounts of which the model knows nothing. */
   private readonly unwatched = new Set<string>();
@@ -48,8 +47,8 @@ export class WatchedChat {
     world.timeMs = 100 * DAY_MS;
     this.advance(100 * DAY_MS);
     world.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
-    world.open(GATEWAY, '', { key: keyFor(GATEWAY), visit: 'reading' });
-    world.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+    const watcher = { note: (line: string) => this.note(line), observe: (done: Done) => this.observe(done) };
+    this.gateways = new Gateways(world, this.model, { ...watcher, fail: (what) => this.fail(what) });
     this.enter('alice', 'admin');
   }
 
@@ -89,6 +88,22 @@ export class WatchedChat {
     return !refusal;
   }
 
+  /** Uses the link of a page, which the model takes for its recipient's acknowledgement of the page's revision. */
+  follow({ nick, channel, method, room, reference }: Link): void {
+    const { world, model } = this;
+    const done = world.does(GATEWAY, { type: 'acknowledge-page', ...reference });
+    const refusal = done.outcomes[0]?.refusal?.message;
+    const { index, revision } = reference;
+    this.note(
+      `${nick}: the link by ${channel} to ${room} ${index} (${revision})${refusal ? `, refused: ${refusal}` : ''}`,
+    );
+    const isValid =
+      model.roster.people.get(nick)?.methods.get(channel) === method && model.roster.room(room).members.has(nick);
+    if (isValid) model.onCommand(nick, { type: 'acknowledge-alerts', room, index, revision }, refusal);
+    else if (!refusal) this.fail(`the link of ${nick} works although its contact method or their access has ended`);
+    this.observe(done);
+  }
+
   /** Lets time pass. At each tick the leader sweeps if anything is due, and then no page may be overdue. */
   wait(ms: number, tickMs: number): void {
     for (let left = ms; left > 0; left -= tickMs) {
@@ -124,6 +139,7 @@ export class WatchedChat {
   private tick(): void {
     const { world, model } = this;
     model.onSweep();
+    this.gateways.sendDue();
     for (
       let sweeps = 0;
       isSweepDue(world.state, { time: world.timeMs + world.jumpMs, monotonicTime: world.timeMs });
@@ -131,7 +147,7 @@ export class WatchedChat {
       if (++sweeps > 20) this.fail('sweeps never end');
       this.apply({ type: 'sweep' });
     }
-    const [missing] = model.missing();
+    const [missing] = [...model.missing(), ...this.gateways.missing()];
     if (missing) this.fail(`${missing} is missing`);
   }
 
@@ -162,30 +178,12 @@ export class WatchedChat {
       this.floors.set(room, floor);
       if (floor > before) model.onDeleted(room, (index) => index <= floor);
     }
-    if (events.length > 0) this.push();
+    if (events.length > 0) this.gateways.sendDue();
   }
 
   /** Lets the model follow the cards of a room. */
   watch(room: string): void {
     this.floors.set(room, 0);
-  }
-
-  /** Delivers all due pushes, and reports them as a gateway does. */
-  private push(): void {
-    const { world, model } = this;
-    const { state } = world;
-    for (const subscriber of state.table(Contacts).rows())
-      for (const method of subscriber.methods) {
-        const due = dueOf(state, subscriber, method, state.time);
-        if (due?.type !== 'announce' && due?.type !== 'withdraw') continue;
-        const shown = due.type === 'announce' ? due.notifications[0] : undefined;
-        const ended = due.type === 'withdraw' ? due.notifications.map(({ position }) => position) : [];
-        if (shown && due.type === 'announce' && due.kind === 'page')
-          model.onPush(state.nickOf(subscriber.person), shown.room, shown.index, false)();
-        const report = { subscription: method.number, shown: shown?.position ?? 0, ended, time: shown?.time ?? 0 };
-        world.does(GATEWAY, { type: 'pushed-call', result: 'done', ...report });
-        return this.push();
-      }
   }
 
   private checkHealth(): void {

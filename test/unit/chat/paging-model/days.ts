@@ -4,6 +4,8 @@ import fc from 'fast-check';
 import type { Command } from '../../../../src/chat/api/commands';
 import { SEVERITIES, type Severity } from '../../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
+import { CHANNEL_NAMES, type ChannelName } from '../../../../src/chat/values/outbox';
+import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
 import { endpointOf, subscribing } from '../subscribing';
 import { code } from '../world';
 import { type Shown, WatchedChat } from './chat';
@@ -30,6 +32,14 @@ const ALERTS = [
   ...['disk', 'inodes'].map((key) => [key, 'Full'] as const),
   ...[1, 2, 3, 4].map((host) => [`host ${host}`, `Host ${host}`] as const),
 ];
+/** The contact methods with which a person may begin. */
+const MIXES: readonly (readonly ChannelName[])[] = [
+  ...CHANNEL_NAMES.map((channel) => [channel]),
+  ['web-push'],
+  ['web-push', 'pushover'],
+  ['mail', 'ntfy'],
+  CHANNEL_NAMES,
+];
 const MINUTES = [0.5, 1, 2, 4, 7, 16, 29, 31, 65];
 const LONG_MINUTES = [130, 245, 245, 600, 1500];
 
@@ -39,12 +49,14 @@ class Team {
   private readonly firing = new Map<Monitor, Map<string, Severity>>();
   private hired = 0;
   private renewals = 0;
+  private addresses = 0;
   private storms = 0;
   isWatchdogAlive = true;
 
   constructor(
     private readonly repeatMinutes: number,
     private readonly heartbeatMinutes: number,
+    pick: Pick,
   ) {
     const { chat } = this;
     for (const nick of ['bob', 'carol', 'dave', 'mia']) chat.enter(nick, 'member');
@@ -55,7 +67,7 @@ class Team {
     this.admin({ type: 'set-room-option', room: 'vault', option: 'invite-only', on: true });
     this.admin({ type: 'invite-guest', nick: 'gus', room: 'ops', until: 0, code: code('gus') });
     chat.enter('gus', 'guest');
-    for (const nick of this.people) chat.send(nick, subscribing(nick, { form: 'web' }));
+    for (const nick of this.people) for (const channel of pick(MIXES)) this.addMethod(nick, channel);
     for (const [at, nick] of ['bob', 'carol', 'dave'].entries())
       this.admin({ type: 'set-group', group: GROUPS[at] as string, nicks: [nick] });
     this.admin({ type: 'set-group-fallback', group: 'oncall', fallback: 'backup', afterMinutes: 15 });
@@ -81,6 +93,19 @@ class Team {
 
   admin(command: Command): boolean {
     return this.chat.send('alice', command);
+  }
+
+  /** Gives a person a contact method, or a new address for it. A pager's test page may be left unanswered. */
+  addMethod(nick: string, channel: ChannelName, confirms = true): void {
+    const { chat } = this;
+    const address = `${nick}${++this.addresses}`.padEnd(30, 'x');
+    if (channel === 'web-push') chat.send(nick, subscribing(nick, { form: 'web' }));
+    else if (channel === 'mail') {
+      if (!chat.send(nick, { type: 'set-mailbox', email: `${address}@example.org` })) return;
+      chat.gateways.mailCode(nick, address);
+      chat.send(nick, { type: 'confirm-mailbox', code: address });
+    } else if (chat.send(nick, { type: 'set-pager', service: channel, address }) && confirms)
+      chat.gateways.acknowledgeTest(address);
   }
 
   hire(): void {
@@ -228,6 +253,13 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
     2,
     (team, pick) => team.answer(pick, ({ room, index }) => ({ type: 'acknowledge', room, index })),
   ],
+  'acknowledge by link': [
+    7,
+    ({ chat }, pick) => {
+      const link = chat.gateways.links.at(-pick([1, 1, 2, 3, 6, 20]));
+      if (link) chat.follow(link);
+    },
+  ],
   snooze: [
     5,
     (team, pick) => team.answer(pick, (card) => ({ type: 'snooze', ...card, minutes: pick([10, 0, 45, 400]) })),
@@ -293,6 +325,30 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       team.chat.send(nick, command);
     },
   ],
+  'add a contact method': [
+    4,
+    (team, pick) => team.addMethod(pick(team.people), pick(CHANNEL_NAMES), pick([true, true, false])),
+  ],
+  'remove a contact method': [
+    2,
+    (team, pick) => {
+      const pagers = PAGER_SERVICE_NAMES.map((service) => ({ type: 'remove-pager', service }) as const);
+      team.chat.send(pick(team.people), pick<Command>([...pagers, { type: 'set-mailbox', email: '' }]));
+    },
+  ],
+  'break a service': [
+    4,
+    ({ chat }, pick) => chat.gateways.results.set(pick(CHANNEL_NAMES), pick(['retry', 'rejected', 'unavailable'])),
+  ],
+  'repair the services': [3, ({ chat }) => chat.gateways.results.clear()],
+  'change an offer': [
+    4,
+    ({ chat }, pick) =>
+      chat.gateways.offer(isOn(pick), pick(['mail', ...PAGER_SERVICE_NAMES]), pick(['', 'it is down'])),
+  ],
+  'stop or start the second gateway': [2, ({ chat }) => chat.gateways.toggleSecond()],
+  'switch the protocol of the reports': [1, ({ chat }) => (chat.gateways.isOld = !chat.gateways.isOld)],
+  'repeat a report': [3, ({ chat }, pick) => chat.gateways.repeatReport(pick([1, 2, 3, 5, 9, 30]))],
   'manage a room': [
     6,
     (team, pick) => {
@@ -328,10 +384,21 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   hire: [1, (team) => team.hire()],
 };
 
+const choices = fc.noBias(fc.nat(2 ** 31 - 1));
+
+function pickFrom(number: number): Pick {
+  let left = number;
+  return (items) => {
+    const chosen = items[left % items.length];
+    left = Math.floor(left / (items.length || 1));
+    return chosen as (typeof items)[number];
+  };
+}
+
 const step = fc.oneof(
   ...Object.entries(STEPS).map(([name, [weight]]) => ({
     weight,
-    arbitrary: fc.tuple(fc.constant(name), fc.noBias(fc.nat(2 ** 31 - 1))),
+    arbitrary: fc.tuple(fc.constant(name), choices),
   })),
 );
 
@@ -339,18 +406,11 @@ const step = fc.oneof(
 export const pagingProperty = fc.property(
   fc.constantFrom(60, 5, 240),
   fc.constantFrom(0, 0, 0, 0, 5, 45),
+  choices,
   fc.array(step, { maxLength: 120, size: 'max' }),
-  (repeatMinutes, heartbeatMinutes, steps) => {
-    const team = new Team(repeatMinutes, heartbeatMinutes);
-    for (const [name, number] of steps) {
-      let left = number;
-      const pick: Pick = (items) => {
-        const chosen = items[left % items.length];
-        left = Math.floor(left / (items.length || 1));
-        return chosen as (typeof items)[number];
-      };
-      STEPS[name]?.[1](team, pick);
-    }
+  (repeatMinutes, heartbeatMinutes, mixes, steps) => {
+    const team = new Team(repeatMinutes, heartbeatMinutes, pickFrom(mixes));
+    for (const [name, number] of steps) STEPS[name]?.[1](team, pickFrom(number));
     team.wait(35);
   },
 );

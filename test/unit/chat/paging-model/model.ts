@@ -1,6 +1,6 @@
 /**
  * A reference model of paging for alerts (ADR 100). It shares no code with the product, and never reads the chat's state. It
- * is told of the commands and their results, of the events that clients get, and of the pushes that reach devices.
+ * is told of the commands and their results, of the events that clients get, and of what the gateways offer and send.
  *
  * It fails at once if a page comes for alerts that are owned, snoozed or resolved, or goes to the wrong people. `missing`
  * lists what has not come within these bounds:
@@ -26,6 +26,7 @@
 import type { Command, CommandOf } from '../../../../src/chat/api/commands';
 import type { CardDetails } from '../../../../src/chat/values/alerts';
 import type { ChatEvent } from '../../../../src/chat/values/events';
+import type { ChannelName } from '../../../../src/chat/values/outbox';
 import type { UrgencyDetails } from '../../../../src/chat/values/urgency';
 import type { Answer } from './alert';
 import { MINUTE_MS, type Person, Roster } from './roster';
@@ -285,17 +286,38 @@ export class PagingModel {
   }
 
   /**
-   * Checks an urgent push for a card.
-   * @param mayBeLate whether the push may have been under way while its alerts were answered or resolved
-   * @returns the function to call if the push arrives
+   * Checks a notification that pages somebody for a card.
+   * @param mayBeLate whether it may have been under way while its alerts were answered or resolved
+   * @returns the function to call once it need not be sent again
    */
-  onPush(nick: string, room: string, index: number, mayBeLate: boolean): () => void {
+  onNotified(nick: string, channel: ChannelName, room: string, index: number, mayBeLate: boolean): () => void {
     const webhook = this.webhookOf(room, index);
     if (!webhook) return () => {};
     const { last, involved, mayPage } = webhook;
     if (!involved.has(nick) || (!mayBeLate && !mayPage.some((one) => one.index === index)))
-      this.fail(`${nick} must not get a push for card ${index} of ${webhook.nick}`);
-    return () => void (last.index === index && last.unpushed.delete(nick));
+      this.fail(`${nick} must not be paged by ${channel} for card ${index} of ${webhook.nick}`);
+    return () => {
+      if (last.index === index) last.unsent = last.unsent.filter((one) => one.nick !== nick || one.channel !== channel);
+    };
+  }
+
+  /** A contact method whose attempt has failed waits for its backoff with all its pages. The simulator checks the retries. */
+  onFailure(method: object | undefined): void {
+    for (const { last } of this.webhooks.values()) last.unsent = last.unsent.filter((one) => one.method !== method);
+  }
+
+  hasCard(room: string, index: number): boolean {
+    return this.webhookOf(room, index) !== undefined;
+  }
+
+  /** Whether a card may be paging, so that a pager may go on ringing for it. The model knows only the cards of webhooks. */
+  mayRing(room: string, index: number): boolean {
+    return this.webhookOf(room, index)?.mayPage.some((one) => one.index === index) ?? true;
+  }
+
+  /** Call this for whatever changes who can be reached without being a person's command: a report, an offer, or a test page's link. */
+  onOutboxChange(change: (roster: Roster) => void): void {
+    this.input(() => change(this.roster));
   }
 
   /** Checks the texts of the health check's problems. They must name each webhook that reaches nobody, and no other. */
@@ -347,14 +369,13 @@ export class PagingModel {
     const webhooks = [...this.webhooks.values()];
     for (const webhook of webhooks) {
       webhook.refresh();
-      for (const nick of webhook.last.unpushed) {
+      webhook.last.unsent = webhook.last.unsent.filter(({ nick, channel, method }) => {
         const person = roster.people.get(nick);
-        if (!person || !webhook.isReachable(person) || !webhook.room.members.has(nick))
-          webhook.last.unpushed.delete(nick);
-      }
+        return person?.methods.get(channel) === method && !person.hasOptedOut && webhook.room.members.has(nick);
+      });
     }
     const isStranded = this.trusted.some((one) => one.isPaging && !this.reachesSomebody(one, one.isReachable));
-    const admins = roster.admins.filter(({ hasDevice, hasOptedOut }) => isStranded && hasDevice && !hasOptedOut);
+    const admins = roster.admins.filter((one) => isStranded && roster.hasWorkingMethod(one) && !one.hasOptedOut);
     this.stranded = new Map(admins.map(({ nick }) => [nick, this.stranded.get(nick) ?? clock.now]));
   }
 }

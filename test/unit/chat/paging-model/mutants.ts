@@ -1,4 +1,4 @@
-/** The ways in which 0.5.0 lost pages (ADR 100), as changes to the present code. The paging model must find each of them. */
+/** The ways in which 0.5.0 lost pages (ADR 100), and two more, as changes to the present code. The paging model must find each. */
 
 import type { Mutant } from '../../../faults/simulator/mutants';
 
@@ -54,6 +54,14 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
   fault('a-heartbeat-that-is-resolved-by-hand-stays-resolved', 2, 'src/chat/features/alerts/heartbeats.ts', {
     from: '|| hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);',
     to: '|| hasLostAlert(state, row);',
+  }),
+  fault('the-fallback-waits-for-a-broken-pager', 1, 'src/chat/features/outbox/senders.ts', {
+    from: 'return channelProblem(state, channel) || refusal;',
+    to: 'return channelProblem(state, channel);',
+  }),
+  fault('a-link-covers-alerts-that-came-after-its-page', 1, `${ON_CALL}/pagers.ts`, {
+    from: 'acknowledgeCard(application, person, card, revision)',
+    to: 'acknowledgeCard(application, person, card, state.position)',
   }),
 ];
 

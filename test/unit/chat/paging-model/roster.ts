@@ -1,13 +1,19 @@
 /** The part of the paging model that knows people, rooms and groups. It learns of them only from accepted commands. */
 
 import type { Command } from '../../../../src/chat/api/commands';
+import type { AttemptResult, ChannelName } from '../../../../src/chat/values/outbox';
 
 export const MINUTE_MS = 60_000;
+/** A push subscription is broken after this many failures in a row, and any other contact method after one. */
+const PUSH_FAILURES = 3;
+/** After this many failures in a row, the chat drops what a push subscription has queued, and counts anew. */
+const MAX_FAILURES = 150;
 
 export interface Person {
   readonly nick: string;
   role: 'admin' | 'member' | 'guest';
-  hasDevice: boolean;
+  /** The confirmed contact methods. Each has the number of failed attempts that count against it. */
+  readonly methods: Map<ChannelName, { failures: number }>;
   hasOptedOut: boolean;
   /** Whether a push to this person has failed. The chat may then count them as unreachable, or not. */
   isFailing: boolean;
@@ -29,9 +35,11 @@ export class Roster {
   /** The rooms by every name that they have had. */
   private readonly rooms = new Map<unknown, Room>();
   private readonly groups = new Map<string, Group>();
+  /** The channels that a running gateway offers, and whether one of these gateways can use the service. */
+  readonly channels = new Map<ChannelName, boolean>([['web-push', true]]);
 
   add(nick: string, role: Person['role']): void {
-    this.people.set(nick, { nick, role, hasDevice: false, hasOptedOut: false, isFailing: false, ignored: new Set() });
+    this.people.set(nick, { nick, role, methods: new Map(), hasOptedOut: false, isFailing: false, ignored: new Set() });
   }
 
   room(name: unknown): Room {
@@ -54,7 +62,12 @@ export class Roster {
     if (command.type === 'rename-room') this.rooms.set(command.name, this.room(command.room));
     if (command.type === 'set-room-option' && command.option === 'invite-only')
       this.room(command.room).isPrivate = command.on;
-    if (command.type === 'subscribe' || command.type === 'unsubscribe') sender.hasDevice = command.type === 'subscribe';
+    if (command.type === 'subscribe' && !sender.methods.has('web-push'))
+      sender.methods.set('web-push', { failures: 0 });
+    if (command.type === 'unsubscribe') sender.methods.delete('web-push');
+    if (command.type === 'confirm-mailbox') sender.methods.set('mail', { failures: 0 });
+    if (command.type === 'set-mailbox' && command.email === '') sender.methods.delete('mail');
+    if (command.type === 'remove-pager') sender.methods.delete(command.service);
     if (command.type === 'allow-urgent') sender.hasOptedOut = !command.on;
     if (command.type === 'ignore' && command.on) sender.ignored.add(String(command.nick));
     if (command.type === 'role' && named) named.role = command.role;
@@ -68,6 +81,23 @@ export class Roster {
     }
   }
 
+  /** @param isDismissal whether the attempt has only withdrawn notifications */
+  onAttempt(nick: string, channel: ChannelName, result: AttemptResult, isDismissal: boolean): void {
+    const method = this.people.get(nick)?.methods.get(channel);
+    const saysNothing = result === 'skipped' || result === 'unavailable';
+    if (!method || saysNothing || (isDismissal && (result === 'accepted' || channel !== 'web-push'))) return;
+    if (result === 'accepted') method.failures = 0;
+    else method.failures = channel === 'web-push' ? (method.failures + 1) % (MAX_FAILURES + 1) : 1;
+  }
+
+  /** Whether a person has a contact method that is not known to be broken, and whose service a gateway can use. */
+  hasWorkingMethod({ methods }: Person): boolean {
+    return [...methods].some(
+      ([channel, { failures }]) =>
+        this.channels.get(channel) && failures < (channel === 'web-push' ? PUSH_FAILURES : 1),
+    );
+  }
+
   /** Whether a page may go to a person: a member is paged for a public room without being in it, and a guest is not. */
   mayKnow({ nick, role }: Person, { members, isPrivate }: Room): boolean {
     return members.has(nick) || (!isPrivate && role !== 'guest');
@@ -75,7 +105,7 @@ export class Roster {
 
   /** Whether a page for this room would wake a person, unless their device fails. */
   isReachable(person: Person, room: Room): boolean {
-    return this.mayKnow(person, room) && person.hasDevice && !person.hasOptedOut;
+    return this.mayKnow(person, room) && this.hasWorkingMethod(person) && !person.hasOptedOut;
   }
 
   /**

@@ -1,5 +1,6 @@
 /** The part of the paging model that follows one webhook: its alerts, the pages that they need, and the pages that came. */
 
+import type { ChannelName } from '../../../../src/chat/values/outbox';
 import { Alert, type Answer, type Moment, type Owner } from './alert';
 import { MINUTE_MS, type Person, type Room, type Roster } from './roster';
 
@@ -33,6 +34,13 @@ interface View {
   readonly carried: ReadonlyMap<string, number>;
 }
 
+/** A contact method that a page must be sent to, unless its person replaces or removes it. */
+interface Recipient {
+  readonly nick: string;
+  readonly channel: ChannelName;
+  readonly method: object;
+}
+
 export class Webhook {
   /** The group that it pages, or ''. */
   group = '';
@@ -48,8 +56,13 @@ export class Webhook {
   readonly revisions = new Map<number, number>();
   /** Everybody whom it has ever paged or who has answered it. */
   readonly involved = new Set<string>();
-  /** Its latest page, and the recipients whose devices have not had it yet. */
-  last = { at: Number.NEGATIVE_INFINITY, index: 0, called: [] as readonly string[], unpushed: new Set<string>() };
+  /** Its latest page, and the contact methods that it has not been sent to yet. */
+  last = {
+    at: Number.NEGATIVE_INFINITY,
+    index: 0,
+    called: [] as readonly string[],
+    unsent: [] as readonly Recipient[],
+  };
   /** The times of the pages that may have counted against the hourly limit, and of those that certainly have. */
   private counted = { maybe: [] as number[], surely: [] as number[] };
   /** Whether the test alert has had an owner. The sweep that ends it may also be the one in which that owner's time is over. */
@@ -175,7 +188,7 @@ export class Webhook {
       else if (alert.isFiring) alert.wait = undefined;
     }
     // A push is withdrawn when its card stops paging. If the card's alerts return, they wait for the next repetition.
-    if (!mustPage.some(({ index }) => index === this.last.index)) this.last.unpushed.clear();
+    if (!mustPage.some(({ index }) => index === this.last.index)) this.last.unsent = [];
     for (const one of this.escalations.values())
       one.orphanedAt = mayPage.some(({ index }) => index === one.carrier)
         ? undefined
@@ -256,7 +269,10 @@ export class Webhook {
       Object.assign(alert, { mayFollowUp: false, isReleased: false });
     }
     // Other urgent messages may displace an untrusted webhook's push.
-    this.last = { at: now, index, called, unpushed: new Set(this.isTrusted ? called : []) };
+    const unsent = (this.isTrusted ? called : []).flatMap((nick) =>
+      Array.from(this.roster.people.get(nick)?.methods ?? [], ([channel, method]) => ({ nick, channel, method })),
+    );
+    this.last = { at: now, index, called, unsent };
     for (const nick of called) {
       this.involved.add(nick);
       this.room.members.add(nick);
@@ -342,12 +358,12 @@ export class Webhook {
       ? this.owed().filter((nick) => !last.called.includes(nick))
       : [];
     const isCurrent = mustPage.some(({ index, wait }) => index === last.index && wait?.pagedAt !== undefined);
-    const unpushed = isCurrent ? [...last.unpushed] : [];
+    const unsent = isCurrent ? last.unsent.filter(({ channel }) => this.roster.channels.has(channel)) : [];
     return [
       ...overdue.map(([key]) => `a page for "${key}"`),
       ...untold.map((nick) => `a first page to ${nick}`),
       ...(test?.isFiring && !test.mayBeUnowned ? ['the end of the test alert'] : []),
-      ...unpushed.map((nick) => `a push to ${nick}`),
+      ...unsent.map(({ nick, channel }) => `a ${channel === 'web-push' ? 'push' : `page by ${channel}`} to ${nick}`),
     ];
   }
 }
