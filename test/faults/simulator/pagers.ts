@@ -6,7 +6,6 @@
 
 import { createHash } from 'node:crypto';
 import type { Command } from '../../../src/chat/api/commands';
-import { Contacts } from '../../../src/chat/features/outbox/contact-methods';
 import { Pagers as PagerRows } from '../../../src/chat/features/outbox/pager-state';
 import { ChannelOffers, senderOf } from '../../../src/chat/features/outbox/senders';
 import { VERSION_0_6 } from '../../../src/chat/values/cluster';
@@ -374,25 +373,15 @@ export class Pagers {
     await this.settle(after, RECOVERED_MS, () => isAwake() && isReady() && this.isIdle());
   }
 
-  /** Whether every gateway is connected, has no attempt in flight and pauses no channel, and nothing waits for a retry. */
+  /** Whether every gateway is connected, has no attempt in flight, and pauses no channel. */
   private isIdle(): boolean {
-    const { chat } = this.cluster.checks;
-    const methods = chat
-      .table(Contacts)
-      .rows()
-      .flatMap((one) => one.methods);
-    return (
-      methods.every(({ retryAt }) => retryAt <= this.cluster.wallMs || retryAt > this.cluster.wallMs + RECOVERED_MS) &&
-      this.cluster.gateways.every((gateway) => {
-        const { connection, inFlight, monitors } = (this.gateways.get(gateway) as { sender: Sender }).sender;
-        const isPausing = [...monitors.values()].some(({ pauseMs }) => pauseMs > 0);
-        return (
-          chat.sessions.get(connection?.client.session.identity.session ?? '')?.online &&
-          inFlight.size === 0 &&
-          !isPausing
-        );
-      })
-    );
+    const { gateways, checks } = this.cluster;
+    return gateways.every((gateway) => {
+      const { connection, inFlight, monitors } = (this.gateways.get(gateway) as { sender: Sender }).sender;
+      const isPausing = [...monitors.values()].some(({ pauseMs }) => pauseMs > 0);
+      const session = checks.chat.sessions.get(connection?.client.session.identity.session ?? '');
+      return session?.online && inFlight.size === 0 && !isPausing;
+    });
   }
 
   private async settle(
