@@ -239,7 +239,8 @@ export class OutboxSender {
       this.noteOutcome(due, outcome);
       const report = reportOf(due, outcome);
       await session.post(isOld ? downgradeReport(report, kind) : report);
-    }
+    } else if (isPagerService(channel))
+      await session.post({ ...reportOf({ ...due, sent: [], ended: [] }, SKIPPED), aborted: sent[0] });
     this.inFlight.delete(id);
     this.querySoon();
   }
