@@ -63,7 +63,10 @@ export function brokenPromises(state: ChatState): readonly string[] {
     }
   }
   for (const { person, methods } of state.table(Contacts).byKey.values()) {
-    const devices = state.credentialsOf(person).flatMap((row) => (state.isUsable(row) ? row.key : []));
+    // A device that a recovery has suspended keeps its subscription, which gets nothing until its owner is confirmed (ADR 96).
+    const devices = state
+      .credentialsOf(person)
+      .flatMap((row) => (state.isUsable({ ...row, isUnconfirmed: false }) ? row.key : []));
     promise(
       methods.every((one) => rulesOf(one).isOfDevice) || state.people.get(person)?.state === 'active',
       'a mailbox is of somebody present',
