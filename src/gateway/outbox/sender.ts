@@ -9,7 +9,13 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { CHANNEL_NAMES, CHANNELS, type ChannelName, type PageReference } from '../../chat/values/outbox';
+import {
+  CHANNEL_NAMES,
+  CHANNELS,
+  type ChannelName,
+  isPagerService,
+  type PageReference,
+} from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
@@ -83,7 +89,7 @@ export class OutboxSender {
       options.machine,
       async ({ channel, receipt }) => (await options.channels[channel]?.isAcknowledged?.(receipt)) ?? false,
       async (page) => {
-        const outcome = await this.connection?.session.post({ type: 'acknowledge-page', ...page });
+        const outcome = await this.connection?.session.post({ type: 'acknowledge-page', ...page, inApp: true });
         return outcome !== undefined && this.connection !== undefined;
       },
     );
@@ -240,7 +246,8 @@ export class OutboxSender {
       this.noteOutcome(due, outcome);
       const report = reportOf(due, outcome);
       await session.post(isOld ? downgradeReport(report, kind) : report);
-    }
+    } else if (isPagerService(channel))
+      await session.post({ ...reportOf({ ...due, sent: [], ended: [] }, SKIPPED), aborted: sent[0] });
     this.inFlight.delete(id);
     this.querySoon();
   }
@@ -267,9 +274,9 @@ export class OutboxSender {
     }
   }
 
-  private noteOutcome({ channel, nick, invitation }: DueNotification, outcome: Outcome): void {
+  private noteOutcome({ channel, kind, nick, invitation }: DueNotification, outcome: Outcome): void {
     const { machine, log } = this.options;
-    this.monitors.get(channel)?.onOutcome(outcome);
+    this.monitors.get(channel)?.onOutcome(outcome, kind === 'test' && isPagerService(channel));
     const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);

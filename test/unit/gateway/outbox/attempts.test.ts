@@ -121,7 +121,10 @@ test('an attempt whose page was acknowledged meanwhile is aborted, and does not 
   await gateway.isTold({ due: [PAGE] });
   expect((await gateway.polls())?.inFlight).toMatchObject([{ id: 7, page: 40 }]);
   await gateway.isTold({ obsolete: [7] });
-  expect([gateway.attempts[0]?.signal.aborted, gateway.commands]).toEqual([true, []]);
+  expect([gateway.attempts[0]?.signal.aborted, gateway.commands]).toMatchObject([
+    true,
+    [{ result: 'skipped', sent: [], aborted: { position: 40 } }],
+  ]);
   expect(await gateway.polls()).toMatchObject({ inFlight: [], channels: expect.arrayContaining(['pushover']) });
 });
 
@@ -163,6 +166,14 @@ test('a channel whose service is unavailable pauses for five seconds and reports
   await gateway.replies(answerWith({}));
   await pass(5000);
   expect(gateway.poll?.request.channels).toContain('pushover');
+});
+
+test("a pager's failed test does not make the gateway give up the channel, because any member can cause one", async () => {
+  const gateway = new Gateway();
+  await gateway.isTold({ due: [{ ...PAGE, kind: 'test' }] });
+  gateway.attempts[0]?.end({ result: 'unavailable', detail: 'answers 500' });
+  await gateway.isTold({});
+  expect(gateway.commands).not.toContainEqual({ type: 'offer-channel', channel: 'pushover', problem: 'answers 500' });
 });
 
 test("a receipt is asked about every five seconds, and an acknowledgement in the service's app is submitted once", async () => {
