@@ -61,8 +61,9 @@ export const GapAlert = record({
 export type GapAlert = Of<typeof GapAlert>;
 
 /**
- * A time in which one host reached no majority, with the alerts of one webhook that it refused meanwhile. The `author` 0 has
- * no alerts. `total` counts all of them, and `hasMoreUnanswered` tells whether one that is not listed is unanswered.
+ * A time in which one host reached no majority, with the alerts of one webhook that it refused meanwhile. `total` counts
+ * all of them, and `hasMoreUnanswered` tells whether one that is not listed is unanswered. The `author` 0 has no alerts, and
+ * its `total` counts the refused requests of all webhooks.
  */
 export const GAP_REPORT = {
   author: count,

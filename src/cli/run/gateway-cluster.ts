@@ -2,7 +2,7 @@
 
 import type { AddressBook } from '../../client/session/balancers';
 import type { SessionHooks } from '../../client/session/chat-session';
-import { Client } from '../../client/session/client';
+import { Client, type ConnectOptions } from '../../client/session/client';
 import { readMailPassword } from '../../config/keys/channel-secrets';
 import {
   gatewayKeyOf,
@@ -81,12 +81,12 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   };
   const pushes = new OutboxSender({
     ...sending,
-    connect: connectAsGateway(connection, secret),
+    connect: (hooks) => connectAsGateway(connection, secret)({ ...hooks, onStandbyDue: () => standby.onListChanged() }),
     vapid: vapidKeysOf(secret).publicKey,
     pageLinkOf: (page) => pageLinks.pathOf(page),
   });
   const { ownUrl, ...hostSide } = hostSideOf(config, chatUrl, sealer, log);
-  const standby = new Standby({
+  const standby: Standby = new Standby({
     ...sending,
     ...hostSide,
     delayMs: limits.gateway.standbyMs,
@@ -180,7 +180,8 @@ export function secretOf(flags: GatewayFlags): Uint8Array {
 
 export function connectAsGateway(connection: ClusterConnection, secret: Uint8Array) {
   const visit = { signer: gatewaySigner(secret), ...AS_GATEWAY };
-  return (hooks: SessionHooks) => new Client({ ...connection, ...visit, ...hooks });
+  return (hooks: SessionHooks & Pick<ConnectOptions, 'onStandbyDue'>) =>
+    new Client({ ...connection, ...visit, ...hooks });
 }
 
 export function smtpOf(config: ClusterConfig): Smtp | undefined {

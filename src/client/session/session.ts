@@ -92,6 +92,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly after?: number | undefined;
   /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
   readonly onPushesDue?: () => void;
+  /** The same for its standby list. */
+  readonly onStandbyDue?: (() => void) | undefined;
 }
 
 /** The time between two ticks while the session waits for something. */
@@ -763,6 +765,8 @@ export class ClientSession {
         return this.sidebar.onChanged(message.room);
       case 'pushes-due':
         return this.options.onPushesDue?.();
+      case 'standby-due':
+        return this.options.onStandbyDue?.();
       case 'error':
         if (message.code === 'not-open') return this.open();
         if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;

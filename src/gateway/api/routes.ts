@@ -47,6 +47,10 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
     const run = one.method === 'GET' ? query : command;
     pushTo(routes, `/api/${one.name}`, { method: one.method, serve: (request, caller) => run(one, request, caller) });
   }
+  const counted = (format: (why: Problem) => Response) => (why: Problem) => {
+    callers.onWebhookError(why);
+    return format(why);
+  };
   let document: string | undefined;
   return new Hono<{ Bindings: Bindings }>()
     .all('/hooks/*', ({ req, env }) => {
@@ -55,11 +59,15 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
       const [, , token = '', suffix] = req.path.split('/');
       const serve = suffix === 'test' ? testWebhook : postWebhook;
       const post = (request: PendingRequest) => callers.serve(token, request, (caller) => serve(request, caller));
-      return requests.run(env, post, (why) => problem(webhookError(why)));
+      return requests.run(
+        env,
+        post,
+        counted((why) => problem(webhookError(why))),
+      );
     })
     .all('/v2/enqueue', ({ req, env }) => {
       if (req.method !== 'POST') return wrongMethod(['POST']);
-      return requests.run(env, (request) => enqueue(request, callers), enqueueProblem);
+      return requests.run(env, (request) => enqueue(request, callers), counted(enqueueProblem));
     })
     .all('/api/openapi.json', ({ req }) => {
       document ??= `${JSON.stringify(openApiDocument())}\n`;

@@ -29,7 +29,7 @@ import { HttpError, type Problem } from './error';
 import { FairBudget, FairQueue } from './fairness';
 import { advance, Pacer, type Steps } from './pacer';
 import type { PendingRequest } from './requests';
-import { tooMany } from './responses';
+import { statusOf, tooMany } from './responses';
 
 /** The memory charged to each request in addition to its body. */
 export const REQUEST_BYTES = 16 * 1024;
@@ -76,6 +76,7 @@ interface Budgets {
 export interface AlertWatcher {
   webhookWith(secretIds: readonly string[]): StandbyWebhook | undefined;
   watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean) => void;
+  onRefused(): void;
 }
 
 /** The IDs under which a standby list may have a secret. The log has the hash of a token's secret, or of its key (ADR 97). */
@@ -129,6 +130,11 @@ export class Callers {
     const { secret } = parseToken(token.split('.', 1)[0] as string) ?? {};
     if (secret === undefined) throw new HttpError(BAD_TOKEN);
     return this.bySecret.get(secret) ?? this.open(secret, address);
+  }
+
+  /** Called with each error that a webhook's sender gets. */
+  onWebhookError({ code }: Problem): void {
+    if (statusOf(code) === 503) this.standby?.onRefused();
   }
 
   /** Resolves when all sessions have ended. */

@@ -48,6 +48,8 @@ export interface OutageRecord {
   /** The people who have been rung, and not yet told that the chat is back. */
   paged: number[];
   readonly alerts: RefusedAlert[];
+  /** How many requests to webhooks were refused, including those that are not on the standby list. */
+  requests: number;
 }
 
 /** One page for one person, about everything that is open for them. The newest alerts come first. */
@@ -79,7 +81,12 @@ export class Outage {
   }
 
   static begin(since: number): Outage {
-    return new Outage({ since, isLasting: false, isAnswered: false, revision: 0, paged: [], alerts: [] });
+    return new Outage({ since, isLasting: false, isAnswered: false, revision: 0, paged: [], alerts: [], requests: 0 });
+  }
+
+  get isWorthReporting(): boolean {
+    const { isLasting, alerts, requests } = this.record;
+    return isLasting || alerts.length > 0 || requests > 0;
   }
 
   /** Records what a monitor has reported. @returns the alerts that the reports have changed or repeated */
@@ -146,7 +153,7 @@ export class Outage {
     return this.record.paged.splice(0);
   }
 
-  /** What to report to the log once it is back: the gap if it was long, and each webhook's refused alerts. */
+  /** What to report to the log once it is back: the gap if it was long or has refused a request, and each webhook's refused alerts. */
   reports(to: number): readonly GapReport[] {
     const span = { from: this.record.since, to: Math.max(to, this.record.since) };
     const ofWebhooks = [...this.byWebhook].flatMap(([author, known]) => {
@@ -163,8 +170,8 @@ export class Outage {
       const total = alerts.length;
       return total > 0 ? { author, ...span, refused: alerts.slice(0, MAX_GAP_ALERTS), total, hasMoreUnanswered } : [];
     });
-    const bare = { author: OUTAGE, ...span, refused: [], total: 0, hasMoreUnanswered: false };
-    return this.record.isLasting ? [bare, ...ofWebhooks] : ofWebhooks;
+    const bare = { author: OUTAGE, ...span, refused: [], total: this.record.requests, hasMoreUnanswered: false };
+    return this.record.isLasting || bare.total > 0 ? [bare, ...ofWebhooks] : ofWebhooks;
   }
 
   /** What each person whose group is due has to answer. */

@@ -15,7 +15,7 @@ import { Deliveries, type DeliveryOptions } from './deliveries';
 import { Outage, type OutageRecord, type RefusedAlert, type Ring } from './outage';
 import { wordAllClear, wordPage } from './wording';
 
-/** How often the gateway looks at its state, and asks for the list. A change of who is on call reaches the list that soon. */
+/** How often the gateway looks at its state, and asks for the list. The servers also tell it when who is paged has changed. */
 const TICK_MS = 1000;
 /** How often the other hosts are asked whether they are ready. */
 const PROBE_MS = 5000;
@@ -66,6 +66,7 @@ export class Standby {
   /** When this host last served and last failed to, and when any host was last ready, on the monotonic clock. */
   private last: { servingMs: number; failingMs: number; readyMs: number };
   private probeAtMs = 0;
+  private mustAskAgain = false;
   private saved = { confirmedAt: 0, atMs: Number.NEGATIVE_INFINITY, isOutdated: false };
   /** The requests to the servers that have no answer yet. */
   private readonly asking = new Set<'list' | 'report'>();
@@ -84,6 +85,24 @@ export class Standby {
   close(): void {
     this.stopTicks();
     if (this.saved.isOutdated) this.save();
+  }
+
+  /** Asks for the list. If a request is under way, its answer may be older than the change, so another follows it. */
+  onListChanged(): void {
+    this.mustAskAgain = true;
+    void this.ask('list', async (session) => {
+      while (this.mustAskAgain) {
+        this.mustAskAgain = false;
+        await this.refreshList(session);
+      }
+    });
+  }
+
+  /** Counts a webhook's request that has got 503. Without a majority, nobody can tell whether its secret is valid. */
+  onRefused(): void {
+    if (!this.outage) return;
+    this.outage.record.requests += 1;
+    this.saved.isOutdated = true;
   }
 
   /** Finds the paging webhook that has a secret with one of these lookup IDs. */
@@ -124,7 +143,7 @@ export class Standby {
     const nowMs = machine.clock.monotonicMs();
     if (isServing()) {
       this.last.servingMs = nowMs;
-      void this.ask('list', (session) => this.refreshList(session));
+      if (!this.asking.has('list')) this.onListChanged();
       const isSteady = nowMs - this.last.failingMs >= STEADY_MS;
       if (isSteady) this.last.readyMs = nowMs;
       if (isSteady && this.outage) void this.ask('report', (session) => this.report(session));
@@ -232,16 +251,16 @@ export class Standby {
     await this.refreshList(session);
     if (this.last.failingMs !== failingMs) return;
     this.giveAllClear();
-    const wasSaved = this.outage?.record.isLasting || this.outage?.record.alerts.length;
+    const wasSaved = this.outage?.isWorthReporting;
     this.outage = undefined;
     if (wasSaved) this.save();
   }
 
   private save(): void {
     const { list, confirmedAt, outage } = this;
-    const isWorthKeeping = outage && (outage.record.isLasting || outage.record.alerts.length > 0);
     this.saved = { confirmedAt, atMs: this.options.machine.clock.monotonicMs(), isOutdated: false };
-    if (list) this.options.file.save({ list, confirmedAt, outage: isWorthKeeping ? outage.record : undefined });
+    if (list)
+      this.options.file.save({ list, confirmedAt, outage: outage?.isWorthReporting ? outage.record : undefined });
   }
 }
 

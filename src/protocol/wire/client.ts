@@ -427,6 +427,8 @@ export const ServerMessage = union(
     photo: optional(Attachment),
   }),
   OutboxAnswer,
+  /** Prompts a gateway to ask for its standby list at once, because who is paged has changed (ADR 104). */
+  typed('standby-due', {}),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -575,7 +575,7 @@ export class ClientRequests {
       return done(0);
     }
     const request = type === 'outbox' ? poll : upgradeRequest(poll);
-    this.outbox.onQuery(client, request);
+    this.outbox.onQuery(client, request, type === 'outbox');
     const reading = () => this.outbox.read(client, request);
     this.read(client, id, done, reading, (work) => {
       const { answer, lookedAt } = this.outbox.answer(client, request, work, (runs) => this.shown(runs));

@@ -4,6 +4,7 @@
  * then asks again.
  */
 
+import { hasNewStandbyList } from '../../chat/features/on-call/standby-list';
 import {
   Contacts,
   isPushForm,
@@ -48,6 +49,7 @@ interface Gateway {
   known: string;
   /** Whether the gateway has polled since it was last sent `pushes-due`. */
   isWaiting: boolean;
+  readonly isUpgraded: boolean;
   /** The backlog of each channel that this gateway sends. */
   readonly backlogs: ReadonlyMap<ChannelName, Backlog>;
 }
@@ -91,12 +93,14 @@ export class OutboxRequests {
     const { chat, clients, sendTo } = this.context;
     const { size } = chat.table(Contacts);
     const touched = size > 0 ? touchedContacts(chat) : [];
+    const isStandbyDue = hasNewStandbyList(chat);
     for (const [client, gateway] of this.gateways) {
       if (clients.get(client.assignment) !== client) {
         this.gateways.delete(client);
         continue;
       }
       const { backlogs } = gateway;
+      if (isStandbyDue && gateway.isUpgraded) sendTo(client, { type: 'standby-due' });
       for (const { people } of backlogs.values()) for (const person of touched) people.add(person);
       const hasWork =
         (backlogs.size > 0 && touched.length > 0) ||
@@ -108,12 +112,13 @@ export class OutboxRequests {
     }
   }
 
-  onQuery(client: AssignedClient, { channels }: OutboxRequest): void {
+  /** @param isUpgraded false if the poll was that of 0.5.0 */
+  onQuery(client: AssignedClient, { channels }: OutboxRequest, isUpgraded: boolean): void {
     const { chat } = this.context;
     const before = this.gateways.get(client)?.backlogs;
     const sent = channels.filter((channel) => senderOf(chat, channel) === client.session);
     const backlogs = new Map(sent.map((channel) => [channel, before?.get(channel) ?? new Backlog(channel, chat)]));
-    this.gateways.set(client, { known: this.situation(), isWaiting: true, backlogs });
+    this.gateways.set(client, { known: this.situation(), isWaiting: true, isUpgraded, backlogs });
   }
 
   *read(client: AssignedClient, { after, inFlight }: OutboxRequest): Work<OutboxWork> {

@@ -116,7 +116,7 @@ function postGap(application: Application): void {
   gaps.deleteAll(reports);
   gaps.put({ author: 0, from, to, hosts, refused: [], total: 0, hasMoreUnanswered: false });
 
-  const when = `from ${formatTime(from)} to ${formatTime(to)} UTC (${formatDuration(to - from)})`;
+  const when = `from ${formatTime(from)} to ${formatTime(to).replace(formatTime(from).slice(0, 11), '')} UTC (${formatDuration(to - from)})`;
   const head = `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.`;
   const paging = state
     .table(AlertGroups)
@@ -128,7 +128,9 @@ function postGap(application: Application): void {
     ),
   );
   for (const room of [...rooms].sort((a, b) => a.id - b.id)) {
-    const own = reports.filter(({ author, total }) => total > 0 && pagingRoomsOf(state, author)[0]?.key === room.key);
+    const own = reports.filter(
+      ({ author, total }) => author > 0 && total > 0 && pagingRoomsOf(state, author)[0]?.key === room.key,
+    );
     const lists = own.map((gap) =>
       [`Refused alerts of ${senderName(state, gap.author)}:`, ...linesOf(state, gap, room)].join('\n'),
     );
@@ -136,8 +138,11 @@ function postGap(application: Application): void {
     application.addEvent(room, withoutCommand(NOTICE_SENDER_NICK), { kind: 'message', text, bot: true });
     for (const gap of own) pageForUnanswered(application, gap, room);
   }
-  const total = reports.reduce((sum, one) => sum + one.total, 0);
-  tellAdmins(application, total > 0 ? `${head} It refused ${counted(total, 'alert')}; their rooms list them.` : head);
+  const requests = reports.find(({ author }) => author === 0)?.total ?? 0;
+  const alerts = reports.reduce((sum, { author, total }) => sum + (author > 0 ? total : 0), 0);
+  const ofRequests = requests > 0 ? ` At least ${counted(requests, 'request')} to webhooks got 503.` : '';
+  const ofAlerts = alerts > 0 ? ` The rooms of the paging webhooks list ${counted(alerts, 'refused alert')}.` : '';
+  tellAdmins(application, `${head}${ofRequests}${ofAlerts}`);
 }
 
 /** Pages for the refused alerts that nobody has answered, with one alert of their webhook that ends when it is acknowledged. */

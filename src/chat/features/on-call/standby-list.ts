@@ -9,13 +9,14 @@ import { AlertGroups } from '../../state/alerts';
 import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
+import { UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
 import { MAX_PAGED } from '../../values/limits';
 import { STANDBY_LIST, type StandbyLevel, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
 import { channelOf, isPushForm } from '../outbox/contact-methods';
-import { MailService } from '../outbox/mail-state';
-import { confirmedMethodsOf } from '../outbox/pager-state';
+import { MailService, MailSettings } from '../outbox/mail-state';
+import { confirmedMethodsOf, Pagers } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
 import { isPaged, levelsOf, reachesSomebody } from './coverage';
 
@@ -79,6 +80,15 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
       owned: owned.slice(0, Math.floor(MAX_OWNED_OF_ALL / trusted.length)),
     };
   });
+}
+
+/** Whether the last round has changed who is paged. A gateway learns of smaller changes when it next asks. */
+export function hasNewStandbyList(state: ChatState): boolean {
+  const confirmed = state.table(Pagers).changesOf('unconfirmedUntil', 'method');
+  const addresses = state.table(MailSettings).changesOf('setAt');
+  return [state.table(AlertGroups).changes, state.table(UserGroups).changes, confirmed, addresses].some(
+    ({ length }) => length > 0,
+  );
 }
 
 export const standbyList = query('standby-list', {
