@@ -174,6 +174,7 @@ const COMMANDS = `
   set-pager          yes    yes    yes    yes    .      .      .      .      .      .      .      .
   remove-pager       yes    yes    yes    yes    yes    yes    .      .      .      .      .      .
   acknowledge-page   .      .      .      .      .      .      .      .      .      .      .      .
+  report-gap         .      .      .      .      .      .      .      .      .      .      .      .
   send-mail          .      .      .      .      .      .      .      .      .      .      .      .
   mail-code          .      .      .      .      .      .      .      .      .      .      .      .
   mailed             .      .      .      .      .      .      .      .      .      .      .      .
@@ -287,6 +288,7 @@ const QUERIES = `
   notification-channels yes    yes    yes    yes    yes    yes    .      yes    .      .      .      .
   channel-problems   yes    .      .      .      .      .      .      .      .      .      .      .
   channel-checkup    .      .      .      .      .      .      .      .      .      .      .      .
+  standby-list       .      .      .      .      .      .      .      .      .      .      .      .
   enabled-version    .      .      .      .      .      .      .      .      .      .      .      .
   export             .      .      .      .      .      .      .      .      .      .      .      .
   mails              .      .      .      .      .      .      .      .      .      .      .      .
@@ -641,6 +643,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'set-pager', service: 'ntfy', address: 'topic' },
     { type: 'remove-pager', service: 'ntfy' },
     { type: 'acknowledge-page', method: 1, room: 1, index: 1, revision: 0 },
+    { type: 'report-gap', host: 'a', author: 0, from: 0, to: 0, refused: [], total: 0, hasMoreUnanswered: false },
     { type: 'send-mail', problem: '' },
     { type: 'mail-code', id: 1, hash: hash.code },
     { type: 'mailed', id: 1, result: 'accepted', problem: '', ended: [] },
@@ -1053,6 +1056,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'terminal-stage':
     case 'settings':
       return queriesWith(what, room).flatMap(runQuery).length > 0;
+    case 'standby-list':
+      return query({ known: '' }).length > 0;
     case 'channel-checkup':
       return query({ hasMail: true }).length > 0;
     case 'made-with':
