@@ -44,6 +44,8 @@ const UNUSED_MEMBERS =
   /^\t(?:(?:default|commonmark):|(?:validateLink|normalizeLink\w*|use|render\w*|parseInline|attr(?:Push|Set|Join))\(.*\)) \{\n[\s\S]*?^\t\},?/gm;
 /** Matches the object of helper functions that markdown-it exposes to plugins. */
 const PLUGIN_HELPERS = /(?<="utils",\s*)utils_exports/;
+/** Matches the statements that expose markdown-it's classes to plugins. */
+const PLUGIN_CLASSES = /^_defineProperty\(MarkdownIt, .*$/gm;
 /** Matches the body of the class field emulation in markdown-it's compiled code. A plain assignment can replace it. */
 const FIELD_DEFINITION = /(?<=^function _defineProperty\(e, r, t\) \{)[\s\S]*?(?=^\})/m;
 /** Matches markdown-it's HTML renderer, which is unused because the web app draws the parsed tokens itself. */
@@ -87,6 +89,7 @@ const withoutUnused = {
         .replace(RENDERER, 'class Renderer {}')
         .replace(UNUSED_MEMBERS, '')
         .replace(PLUGIN_HELPERS, 'undefined')
+        .replace(PLUGIN_CLASSES, '')
         .replace(FIELD_DEFINITION, 'e[r] = t;')
         .replace(HTML_PATTERNS, ''),
     }));
@@ -104,6 +107,11 @@ const withoutUnused = {
  */
 const SCHEMA_CALL =
   /(?<=[=:, ] |\()(union|flatListOf|record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault|rebuilt|converted|countTo|countFrom)\(/g;
+
+/** Matches a constant's value that is a product of numbers and units of time. esbuild drops an unused constant only if it is a literal. */
+const PRODUCT = /(?<=^(?:export )?const [A-Z_]+ = )(?:[\d_]+ \* )+(?:[\d_]+|MINUTE_MS|HOUR_MS|DAY_MS)(?=;$)/gm;
+const UNITS = { MINUTE_MS: 60_000, HOUR_MS: 3_600_000, DAY_MS: 86_400_000 };
+const multiply = (product) => product.split(' * ').reduce((all, one) => all * (UNITS[one] ?? one.replaceAll('_', '')), 1);
 
 /** Matches the schemas of the log entries that only servers write. Clients encode only the first kind, `Group` (a batch of commands). */
 const ENTRIES_OF_SERVERS = /(?<=const Entry = union\(\s+Group,).*?(?=\n\);)/s;
@@ -135,6 +143,7 @@ const withoutRules = {
           .replace(ENTRIES_OF_SERVERS, '')
           .replace(EMPTIED_PROPERTIES, '')
           .replace(PLAIN_ADVICE, '')
+          .replace(PRODUCT, multiply)
           .replace(SCHEMA_CALL, '/* @__PURE__ */ $&'),
         loader: 'ts',
       };
@@ -181,17 +190,10 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
-  ...[
-    'PUBLIC_COMMANDS',
-    'CHANNELS',
-    'CHANNEL_NAMES',
-    'MAIL_TEST_RESULTS',
-    'MAX_METHODS_OF_ONE',
-    'NOTICE_SENDER',
-    'Open',
-  ],
-  // Tables that only servers consult. Their values are computed, so esbuild cannot tell that they are unused.
+  ...['PUBLIC_COMMANDS', 'CHANNELS', 'CHANNEL_NAMES', 'NOTICE_SENDER', 'Open', 'Timeline'],
+  // Constants that the web app does not use. Their values are computed, so esbuild cannot tell that they are unused.
   ...['NAME_CHARACTERS', 'LONG_WORD', 'PageRecipients', 'FOLLOW_UP_MS', 'SEARCHED', 'WITH_ERASED_TEXT', 'BOTS_JSON'],
+  ...['MAIL_TEST_RESULTS', 'MAX_METHODS_OF_ONE', 'PUSH_FAILURES', 'BURST', 'AUTHOR', 'EDIT_COMMAND'],
   // The web app shows a timeline in a dialog, which loads the wording on demand.
   'timelineLines',
 ];

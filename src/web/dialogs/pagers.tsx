@@ -83,7 +83,7 @@ function Pager({ pager, isInUse }: { pager: PagerRow; isInUse: boolean }) {
         {address && <Copyable name={`Your ${addressName}`} text={address} />}
         <p>
           <b>To ring in silent mode:</b> {phoneSetting}{' '}
-          {isConfirmed && 'Then silence the phone, and send yourself a test.'}
+          {isConfirmed && 'To be sure, silence the phone and send yourself a test.'}
         </p>
       </div>
     </div>
