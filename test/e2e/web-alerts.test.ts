@@ -76,7 +76,8 @@ testPage(
     await sees(ann, /snoozed by ann until/);
     await press(card, 'Timeline: Disk full');
     await sees(ann, 'ann was paged as a member of @oncall, but has no contact method that works', 'dialog');
-    await send('alert', { alerts: [{ key: 'db-4', severity: 'critical' }, ...disks], card: { title: 'Disk full' } });
+    const fourth = { key: 'db-4', severity: 'critical' };
+    await send('alert', { alerts: [...disks, fourth], card: { title: 'Disk full', text: 'Less than 1 % is free.' } });
     await ann.locator('dialog .entry', { hasText: 'waits until' }).nth(1).waitFor();
     await inspect(ann, 'timeline');
     await press(ann.locator('dialog'), 'Close');
