@@ -124,7 +124,7 @@ const PLAIN_ADVICE = /^ +onlyInWindow: '.*',$/gm;
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
-    build.onLoad({ filter: /src\/(chat|client\/commands|protocol\/wire)\/[\w/-]+\.ts$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /src\/(chat|client\/commands|protocol\/wire)\/[\w/.-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest, true));
       for (const rule of rules.reverse())
@@ -168,7 +168,7 @@ const SERVER_CONSTANTS = [
   ...['GUEST_COMMANDS', 'GUEST_QUERIES', 'WEBHOOK_COMMANDS', 'WEBHOOK_QUERIES'],
   ...['ACCOUNT_COMMANDS', 'CREDENTIAL_COMMANDS'],
   // The layouts of the replicated state, and the forms of `--json` input.
-  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'ContactMethod'],
+  ...['RoomFields', 'Marks', 'JoinLink', 'PersonalSettings', 'ContactMethod', 'Pager', 'ServerUrl'],
   ...[
     'Contact',
     'QueuedNotification',
@@ -181,18 +181,41 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
+  ...[
+    'PUBLIC_COMMANDS',
+    'CHANNELS',
+    'CHANNEL_NAMES',
+    'MAIL_TEST_RESULTS',
+    'MAX_METHODS_OF_ONE',
+    'NOTICE_SENDER',
+    'Open',
+  ],
+  // Tables that only servers consult. Their values are computed, so esbuild cannot tell that they are unused.
+  ...['NAME_CHARACTERS', 'LONG_WORD', 'PageRecipients', 'FOLLOW_UP_MS', 'SEARCHED', 'WITH_ERASED_TEXT', 'BOTS_JSON'],
   // The web app shows a timeline in a dialog, which loads the wording on demand.
   'timelineLines',
 ];
+
+/** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */
+const PAGER_PROPERTIES = ['title', 'addressName', 'canMakeUpAddress'];
 
 /**
  * Returns the source text that replaces a removed server-only expression: usually `undefined`. An object literal, and the fields of a
  * gateway command in any form, are replaced with `{}`, because the remaining code expects an object.
  */
 function replacementOf(rule) {
+  if (rule.parent.name?.text === 'PAGER_SERVICE_ROWS') return pagerServicesOf(rule.expression);
   if (isGatewayQuery(rule.parent)) return '{ row: {}, isForGateways: true }';
   const isFields = rule.parent.expression?.text === 'gatewayCommand' && rule === rule.parent.arguments[1];
   return isFields || ts.isObjectLiteralExpression(rule) ? '{}' : 'undefined';
+}
+
+function pagerServicesOf(table) {
+  const rows = table.properties.map(({ name, initializer }) => {
+    const kept = initializer.properties.filter((one) => PAGER_PROPERTIES.includes(one.name.text));
+    return `${name.getText()}: { ${kept.map((one) => one.getText())} }`;
+  });
+  return `{ ${rows} }`;
 }
 
 function isGatewayQuery(node) {
@@ -203,7 +226,10 @@ function isGatewayQuery(node) {
 /** Finds the expressions that the web app does not need, such as each command's handler, in source order. */
 function rulesIn(node) {
   if (ts.isVariableDeclaration(node) && SERVER_CONSTANTS.includes(node.name.text)) return [node.initializer];
+  if (ts.isVariableDeclaration(node) && node.name.text === 'PAGER_SERVICE_ROWS') return [node.initializer];
   const name = ts.isCallExpression(node) && node.expression.text;
+  // A client sends `pushed` as its `PLACEHOLDER`, so that command keeps its fields.
+  if (name === 'gatewayCommand' && node.arguments[0].text === 'pushed') return [node.arguments[2]];
   if (name === 'gatewayCommand' || isGatewayQuery(node)) return node.arguments.slice(1);
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
     return [node.arguments[2]];

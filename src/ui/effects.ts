@@ -58,6 +58,8 @@ type ViewEffect =
   /** Show the search results, or the current room's pinned messages. */
   | { readonly type: 'found' }
   | { readonly type: 'pins' }
+  /** Show the user's pagers. */
+  | { readonly type: 'pagers' }
   /** Show the timeline of an alert or an urgent message. */
   | { readonly type: 'timeline'; readonly of: ArgsOf<'timeline'> }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */

@@ -9,7 +9,13 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import { CHANNEL_NAMES, CHANNELS, type ChannelName, type PageReference } from '../../chat/values/outbox';
+import {
+  CHANNEL_NAMES,
+  CHANNELS,
+  type ChannelName,
+  isPagerService,
+  type PageReference,
+} from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
@@ -212,10 +218,11 @@ export class OutboxSender {
   private offerChannels(session: ChatSession, answer: OutboxAnswer, isOld: boolean): void {
     for (const [channel, { problem }] of this.monitors) {
       const status = statusOf(answer, channel);
+      const { serverUrl } = this.options.channels[channel] as Channel;
       if (isOld && channel === 'mail' && shouldSendMail(status, problem))
         void session.post({ type: 'send-mail', problem });
       if (!isOld && channel !== 'web-push' && status.offered !== problem)
-        void session.post({ type: 'offer-channel', channel, problem });
+        void session.post({ type: 'offer-channel', channel, problem, serverUrl });
     }
   }
 
@@ -232,7 +239,8 @@ export class OutboxSender {
       this.noteOutcome(due, outcome);
       const report = reportOf(due, outcome);
       await session.post(isOld ? downgradeReport(report, kind) : report);
-    }
+    } else if (isPagerService(channel))
+      await session.post({ ...reportOf({ ...due, sent: [], ended: [] }, SKIPPED), aborted: sent[0] });
     this.inFlight.delete(id);
     this.querySoon();
   }
@@ -249,16 +257,19 @@ export class OutboxSender {
     const stepId = `${pageId}-${time}${kind === 'dismissal' ? '-over' : ''}`;
     try {
       const page = due.page && pageContentOf(due, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
-      return await (channels[channel] as Channel).send({ ...due, pageId, stepId, page, code }, signal);
+      return await (channels[channel] as Channel).send(
+        { ...due, pageId, stepId, page, reason: due.page?.reason, code },
+        signal,
+      );
     } catch (error) {
       // A channel's modules are loaded at its first use, which can fail.
       return { result: 'retry', detail: String(error) };
     }
   }
 
-  private noteOutcome({ channel, nick, invitation }: DueNotification, outcome: Outcome): void {
+  private noteOutcome({ channel, kind, nick, invitation }: DueNotification, outcome: Outcome): void {
     const { machine, log } = this.options;
-    this.monitors.get(channel)?.onOutcome(outcome);
+    this.monitors.get(channel)?.onOutcome(outcome, kind === 'test' && isPagerService(channel));
     const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);

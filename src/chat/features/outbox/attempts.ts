@@ -5,10 +5,12 @@
 
 import { count, listOf, optional, record, type ValuesOf } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
+import { UrgentMessages } from '../../rules/escalations';
 import { feature, gatewayCommand, type Result } from '../../rules/feature';
 import { tell } from '../../rules/notices';
 import { isTest, recordTest } from '../../rules/notification-tests';
 import { Credentials } from '../../state/credentials';
+import { conversationKey } from '../../state/rooms';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
@@ -27,7 +29,8 @@ import { MailService, MailSettings, type TransactionalMail, TransactionalMails }
 import { recordPageAttempt } from './page-attempts';
 import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
-import { ChannelOffers, recordOffer } from './senders';
+import { ChannelOffers, recordOffer, ServerUrl } from './senders';
+import { AttemptCounts, countAttempt, PageWaits, ServiceFailures, UnacceptedPages } from './statistics';
 
 /** How long a service is asked whether a page was acknowledged in its app. It covers the longest wait for a repetition. */
 const RECEIPT_MS = 35 * MINUTE_MS;
@@ -50,16 +53,17 @@ const ATTEMPT = {
 export type Attempt = ValuesOf<typeof ATTEMPT> & {
   readonly problem: string;
   readonly receipt?: (PageReference & { readonly receipt: string }) | undefined;
+  readonly aborted?: QueueEntry | undefined;
 };
 
 /**
  * The report is taken from any gateway. One that has lost the channel during an attempt has made that attempt all the same,
  * and refusing its report would send the notification again. `receipt` is set for a page that can be acknowledged in the
- * service's own app.
+ * service's own app. `aborted` is a page that the gateway has given up, and that may have reached its pager all the same.
  */
 const report = gatewayCommand(
   'report-attempt',
-  { ...ATTEMPT, receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })) },
+  { ...ATTEMPT, receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })), aborted: optional(QueueEntry) },
   (application, attempt): Result => {
     const { method } = methodNumbered(application.state, attempt.id) ?? {};
     if (method && channelOf(method) !== attempt.channel) return refuse('not-push-sender');
@@ -71,14 +75,17 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   const { state } = application;
   const { channel, id, sent, ended } = attempt;
   const { person = '', method } = methodNumbered(state, id) ?? {};
+  countAttempt(application, attempt);
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
   recordPageAttempt(application, person, method, attempt);
   const pager = pagerOf(state, method);
   const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
   const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
+  const isFirst = method.notifications.some((one) => !one.isShown && isListed(sent, one));
   updateQueue(application, person, id, attempt);
-  if (pager) recordAtPager(application, pager, attempt, test !== undefined);
+  if (pager) recordAtPager(application, pager, attempt, { isOfTest: test !== undefined, isFirst });
+  if (pager && !isFirst) recordLateAttempt(application, pager, attempt);
   if (test) endTest(application, person, test, attempt);
 }
 
@@ -94,17 +101,45 @@ function endTest(application: Application, person: PersonKey, test: QueuedNotifi
   }));
 }
 
-/** Records what a pager's service has answered, and which of the pager's pages can still be acknowledged in its app. */
+/**
+ * Handles an attempt that may have reached a pager after another gateway had taken over. If the page was withdrawn meanwhile,
+ * it must be withdrawn again. Otherwise the attempt may have replaced the notification whose receipt is polled, so the page
+ * is sent again unless the attempt has a receipt too.
+ */
+function recordLateAttempt({ state }: Application, pager: Pager, { result, sent, aborted }: Attempt): void {
+  const page = aborted ?? sent[0];
+  if (!page || result === 'rejected') return;
+  const hasLostReceipt = result !== 'accepted' && pager.receipts.some(({ position }) => position === page.position);
+  const asked = state.table(UrgentMessages).find('asked', state.people.get(pager.person)?.number ?? 0);
+  // A page that is over is withdrawn by its position alone, so any message that pages nobody can stand for it.
+  const { room = conversationKey(pager.person, pager.person), index = 0 } =
+    asked.find(({ position }) => position === page.position) ?? {};
+  updateContactMethod(state, pager.method, (method) => {
+    const { notifications: before } = method;
+    const isQueued = before.some(({ position }) => position === page.position);
+    const shown = { room, index, ...page, isShown: true, isDeleted: false, isReminder: false };
+    const kept = before.map((one) =>
+      hasLostReceipt && one.position === page.position ? { ...one, isShown: false } : one,
+    );
+    return { ...method, notifications: isQueued || before.length >= MAX_NOTIFICATIONS ? kept : [...before, shown] };
+  });
+}
+
+/**
+ * Records what a pager's service has answered, and which of the pager's pages can still be acknowledged in its app.
+ * @param how `isFirst` is whether the attempt's notification was still waiting to be sent
+ */
 function recordAtPager(
   { state, monotonicTime: now }: Application,
   pager: Pager,
   attempt: Attempt,
-  isOfTest: boolean,
+  { isOfTest, isFirst }: { readonly isOfTest: boolean; readonly isFirst: boolean },
 ): void {
   const { result, problem, sent, ended, receipt } = attempt;
   const isAccepted = result === 'accepted';
-  // The receipt of an earlier repetition stays until a new one has replaced it, or the page is over.
-  const over = [...ended, ...(isAccepted ? sent : [])].map(({ position }) => position);
+  // The receipt of an earlier repetition stays until a new one has replaced it, or the page is over. Of two duplicates,
+  // either may be the one that rings, so both receipts stay.
+  const over = [...ended, ...(isAccepted && isFirst ? sent : [])].map(({ position }) => position);
   const kept = pager.receipts.filter(({ position, until }) => now < until && !over.includes(position));
   const position = sent[0]?.position ?? 0;
   const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RECEIPT_MS }] : [];
@@ -125,8 +160,7 @@ function recordMail(application: Application, person: PersonKey, attempt: Attemp
   const { state } = application;
   const { id, result, problem: refusal } = attempt;
   const isAboutAddress = result !== 'skipped' && result !== 'unavailable';
-  if (isAboutAddress || (result === 'unavailable' && state.isEnabled(VERSION_0_6)))
-    state.table(MailService).merge({ refusal });
+  if (isAboutAddress && !state.isEnabled(VERSION_0_6)) state.table(MailService).merge({ refusal });
   if (isAboutAddress && person) state.table(MailSettings).merge({ person, refusal });
   const mail = state.table(TransactionalMails).get(String(id));
   if (mail?.status === 'waiting') endTransactionalMail(application, mail, result === 'accepted', refusal);
@@ -150,9 +184,11 @@ function endTransactionalMail(
 /** A gateway offers to send a channel other than Web Push. `problem` is why it cannot use the service now; '' if it can. */
 const offer = gatewayCommand(
   'offer-channel',
-  { channel: ChannelName, problem: Problem },
-  (application, { channel, problem }, session): Result =>
-    channel === 'web-push' ? refuse('not-push-sender') : void recordOffer(application, session, channel, problem),
+  { channel: ChannelName, problem: Problem, serverUrl: ServerUrl },
+  (application, { channel, problem, serverUrl }, session): Result =>
+    channel === 'web-push'
+      ? refuse('not-push-sender')
+      : void recordOffer(application, channel, { session, problem, serverUrl }),
 );
 
 const SINCE = { since: VERSION_0_6 };
@@ -162,5 +198,5 @@ export const attempts = feature({
     { ...report, ...SINCE },
     { ...offer, ...SINCE },
   ],
-  tables: [ChannelOffers],
+  tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits],
 });

@@ -4,31 +4,30 @@
  * the very round in which the sender goes offline, or reports that it cannot use the service.
  */
 
-import { count, record, textTo } from '../../../lib/schema';
+import { count, optional, record, textTo } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { isGatewaySession } from '../../rules/feature';
-import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey, SessionId } from '../../values/ids';
-import { HOUR_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { CHANNEL_NAMES, ChannelName } from '../../values/outbox';
 import { type ContactMethod, channelOf, PushSender } from './contact-methods';
 import { MailService, MailSettings } from './mail-state';
 import { pagerOf } from './pager-state';
 
-/** The admins are told of a failing mail server at most once in this time. */
-const TELL_AGAIN_MS = 12 * HOUR_MS;
 /** A push subscription counts as broken after this many failures in a row. */
 const BROKEN_AFTER_FAILURES = 3;
 /** How many gateways' offers are kept for one channel. */
 const MAX_OFFERS = 32;
 
+/** The server at which people subscribe to their pages, as a URL without a path, for a channel that has one. */
+export const ServerUrl = optional(textTo(300));
+
 /** The gateways that can send each channel other than Web Push. `problem` is why one cannot use the service now; '' if it can. */
 export const ChannelOffers = table('channelOffers', {
-  row: record({ channel: ChannelName, session: textTo(16), problem: Problem, number: count }),
+  row: record({ channel: ChannelName, session: textTo(16), problem: Problem, number: count, serverUrl: ServerUrl }),
   key: ({ channel, session }) => `${channel} ${session}`,
   indexes: { channel: ({ channel }) => channel },
   bounds: () => ({ rows: MAX_OFFERS * CHANNEL_NAMES.length }),
@@ -51,6 +50,7 @@ function offersOf(state: ChatState, channel: ChannelName) {
 interface Offer {
   readonly session: string;
   readonly problem: string;
+  readonly serverUrl?: string | undefined;
 }
 
 /** The offer of the gateway that sends a channel's notifications; undefined if no running gateway does. */
@@ -69,12 +69,18 @@ export function senderOf(state: ChatState, channel: ChannelName): SessionId {
 }
 
 export function noSenderFor(channel: ChannelName): string {
+  if (channel === 'web-push') return 'no gateway is running';
   return `no running gateway ${channel === 'mail' ? 'has a mail server' : `is configured for ${channel}`}`;
 }
 
 /** Why a channel can send nothing now; '' if it can. */
 export function channelProblem(state: ChatState, channel: ChannelName): string {
   return presentOffer(state, channel)?.problem ?? noSenderFor(channel);
+}
+
+/** Why some running gateway cannot use a channel's service, although it is configured for it; '' if all can. */
+export function standbyProblem(state: ChatState, channel: ChannelName): string {
+  return offersOf(state, channel).find(({ session, problem }) => problem && isRunning(state, session))?.problem ?? '';
 }
 
 /** Why a contact method counts as broken; '' if it works. */
@@ -87,22 +93,15 @@ export function contactMethodProblem(state: ChatState, person: PersonKey, method
 }
 
 /** Records that a gateway can send a channel, or why it cannot. A changed offer goes to the end of the line. */
-export function recordOffer(application: Application, session: SessionId, channel: ChannelName, problem: string): void {
+export function recordOffer(application: Application, channel: ChannelName, offer: Offer): void {
   const { state } = application;
+  const { session, problem } = offer;
   const offers = state.table(ChannelOffers);
   const before = offersOf(state, channel);
   offers.deleteAll(before.filter((one, at) => at >= MAX_OFFERS - 1 || !state.sessions.has(one.session)));
   if (offers.get(`${channel} ${session}`)?.problem !== problem)
-    offers.put({ channel, session, problem, number: Math.max(0, ...before.map(({ number }) => number)) + 1 });
-  if (channel === 'mail') recordMailServer(application, presentOffer(state, channel) ?? { session, problem });
-}
-
-/** Records that the chat has a mail server, and tells the admins if that fails. */
-export function recordMailServer(application: Application, { session, problem }: Offer): void {
-  const { state, monotonicTime: now } = application;
-  const service = state.table(MailService);
-  service.merge({ session, problem });
-  if (problem === '' || now < service.of().tellAgainAt) return;
-  service.merge({ tellAgainAt: now + TELL_AGAIN_MS });
-  tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
+    offers.put({ channel, ...offer, number: Math.max(0, ...before.map(({ number }) => number)) + 1 });
+  const sender = presentOffer(state, channel) ?? offer;
+  // This row records that the chat has a mail server, also while no gateway runs.
+  if (channel === 'mail') state.table(MailService).merge({ session: sender.session, problem: sender.problem });
 }
