@@ -193,7 +193,7 @@ const SERVER_CONSTANTS = [
   // Tables that only servers consult. Their values are computed, so esbuild cannot tell that they are unused.
   ...['NAME_CHARACTERS', 'LONG_WORD', 'PageRecipients', 'FOLLOW_UP_MS', 'SEARCHED', 'WITH_ERASED_TEXT', 'BOTS_JSON'],
   // The web app shows a timeline in a dialog, which loads the wording on demand.
-  'timelineLines',
+  ...['timelineLines', 'Timeline', 'TimelineEntry', 'FIRST_ENTRIES', 'EVICTED_PART'],
 ];
 
 /** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */

@@ -60,7 +60,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     to: 'return channelProblem(state, channel);',
   }),
   fault('a-link-covers-alerts-that-came-after-its-page', 1, `${ON_CALL}/pagers.ts`, {
-    from: 'acknowledgeCard(application, person, card, revision)',
+    from: 'acknowledgeCard(application, person, card, revision, way)',
     to: 'acknowledgeCard(application, person, card, state.position)',
   }),
 ];
