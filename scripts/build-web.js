@@ -195,7 +195,7 @@ const SERVER_CONSTANTS = [
   ...['NAME_CHARACTERS', 'LONG_WORD', 'PageRecipients', 'FOLLOW_UP_MS', 'SEARCHED', 'WITH_ERASED_TEXT', 'BOTS_JSON'],
   ...['MAIL_TEST_RESULTS', 'MAX_METHODS_OF_ONE', 'PUSH_FAILURES', 'BURST', 'AUTHOR', 'EDIT_COMMAND'],
   // The web app shows a timeline in a dialog, which loads the wording on demand.
-  'timelineLines',
+  ...['timelineLines', 'Timeline', 'TimelineEntry', 'FIRST_ENTRIES', 'EVICTED_PART'],
 ];
 
 /** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */
