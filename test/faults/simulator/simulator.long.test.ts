@@ -4,7 +4,7 @@ import path from 'node:path';
 import { mutants } from './mutants';
 import { planOf } from './plan';
 import { runSeeds } from './pool';
-import { simulate } from './simulation';
+import { simulate, simulateScenario } from './simulation';
 
 test('the same seed gives a byte-identical run, and another seed a different one', async () => {
   const plan = planOf(3);
@@ -31,6 +31,11 @@ test.each([4, 11])("posts are still committed while one host's links drop large 
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
 });
 
+test('pages reach all channels from before an upgrade until after it, while services fail and gateways freeze', async () => {
+  const plan = planOf(3, { servers: 3, kinds: ['pagers'] });
+  expect((await simulateScenario(plan, 'pagers')).violation).toBeUndefined();
+});
+
 // Each planted bug is listed with a seed that is known to find it. The next few seeds are tried as well, so that the test still passes when
 // a change to the simulator alters what each seed does.
 test.each([
@@ -44,6 +49,8 @@ test.each([
   ['missed-steps-are-made-up', 1, ['urgent'], 'before it is due'],
   ['the-last-acknowledgement-wins', 1, ['urgent'], 'as the message is acknowledged'],
   ['somebody-outside-the-room-is-not-paged', 1, ['urgent'], 'paging: '],
+  ['an-unconfirmed-pager-is-paged', 1, ['pagers'], 'goes to an unconfirmed address'],
+  ['a-thawed-gateway-sends-what-it-had-polled', 2, ['pagers'], 'after the acknowledgement'],
   ['an-outage-counts-against-a-heartbeat', 2, ['alerts'], 'false alarm'],
 ] as const)('the simulator finds the planted bug "%s"', async (mutant, from, kinds, message) => {
   const failed = await runSeeds({ from, count: 20, plan: { servers: 3, kinds }, mutant, threads: 1 });

@@ -108,10 +108,12 @@ class Team {
       chat.gateways.acknowledgeTest(address);
   }
 
-  hire(): void {
+  /** Adds a member who has one contact method. @returns their nick */
+  hire(channel: ChannelName): string {
     const nick = `new${++this.hired}`;
     this.chat.enter(nick, 'member');
-    this.chat.send(nick, subscribing(nick, { form: 'web' }));
+    this.addMethod(nick, channel);
+    return nick;
   }
 
   /** Gives a webhook a new URL. Its open alerts must go on paging during the minutes until its monitor has that. */
@@ -260,6 +262,18 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       if (link) chat.follow(link);
     },
   ],
+  'acknowledge by link after a further alert has joined the card': [
+    2,
+    (team, pick) => {
+      const monitor = pick<Monitor>(['prometheus', 'script']);
+      team.report(monitor, ['db', 'Down'], 'critical');
+      team.wait(3);
+      const link = team.chat.gateways.links.at(-1);
+      team.report(monitor, [pick(['build', 'cache']), 'Down'], 'critical');
+      if (link) team.chat.follow(link);
+      team.wait(pick(MINUTES));
+    },
+  ],
   snooze: [
     5,
     (team, pick) => team.answer(pick, (card) => ({ type: 'snooze', ...card, minutes: pick([10, 0, 45, 400]) })),
@@ -340,6 +354,17 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
     4,
     ({ chat }, pick) => chat.gateways.results.set(pick(CHANNEL_NAMES), pick(['retry', 'rejected', 'unavailable'])),
   ],
+  'put somebody on call whose only channel fails': [
+    1,
+    (team, pick) => {
+      const channel = pick(CHANNEL_NAMES);
+      const nick = team.hire(channel);
+      team.admin({ type: 'set-group', group: 'oncall', nicks: [nick] });
+      team.chat.gateways.results.set(channel, pick(['retry', 'rejected']));
+      team.report('prometheus', pick(ALERTS), 'critical');
+      team.wait(pick(MINUTES));
+    },
+  ],
   'repair the services': [3, ({ chat }) => chat.gateways.results.clear()],
   'change an offer': [
     4,
@@ -381,7 +406,7 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       team.admin(command);
     },
   ],
-  hire: [1, (team) => team.hire()],
+  hire: [1, (team, pick) => team.hire(pick(CHANNEL_NAMES))],
 };
 
 const choices = fc.noBias(fc.nat(2 ** 31 - 1));
