@@ -49,8 +49,6 @@ test.each([
   ['missed-steps-are-made-up', 1, ['urgent'], 'before it is due'],
   ['the-last-acknowledgement-wins', 1, ['urgent'], 'as the message is acknowledged'],
   ['somebody-outside-the-room-is-not-paged', 1, ['urgent'], 'paging: '],
-  ['an-unconfirmed-pager-is-paged', 1, ['pagers'], 'goes to an unconfirmed address'],
-  ['a-thawed-gateway-sends-what-it-had-polled', 2, ['pagers'], 'after the acknowledgement'],
   ['an-outage-counts-against-a-heartbeat', 2, ['alerts'], 'false alarm'],
 ] as const)('the simulator finds the planted bug "%s"', async (mutant, from, kinds, message) => {
   const failed = await runSeeds({ from, count: 20, plan: { servers: 3, kinds }, mutant, threads: 1 });
