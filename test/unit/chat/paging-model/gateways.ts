@@ -30,6 +30,8 @@ import type { PagingModel } from './model';
 
 /** A pager's queue keeps this many pages, so it cannot withdraw more. */
 const MAX_RINGING = 32;
+/** Retries come this much later than they are due, because a report at each tick would make the days of a failing service slow. */
+const RETRY_DELAY_MS = 10 * 60_000;
 
 /** The link of a page, and the contact method of the model that it was sent to. */
 export interface Link {
@@ -176,6 +178,7 @@ export class Gateways {
     const time = timeMs + jumpMs;
     for (const contact of state.table(Contacts).rows())
       for (const method of contact.methods.filter(({ notifications }) => notifications.length > 0)) {
+        if (method.retryAt > 0 && time < method.retryAt + RETRY_DELAY_MS) continue;
         const due = dueOf(state, contact, method, time);
         if ((due?.type !== 'announce' && due?.type !== 'withdraw') || !senderOf(state, channelOf(method))) continue;
         const chosen: Chosen = { contact, method, due };

@@ -9,7 +9,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'const unowned = counts.reduce(',
     to: 'const unowned = before?.owner && !wasWaiting ? 0 : counts.reduce(',
   }),
-  fault('an-acknowledgement-cancels-held-pages', 8, `${ON_CALL}/responses.ts`, {
+  fault('an-acknowledgement-cancels-held-pages', 4, `${ON_CALL}/responses.ts`, {
     from: '  const unowned = alerts.filter(({ owner }) => !owner);',
     to: `  const held = sameSender.flatMap((one) => (one.paged ? [] : alertsShown(state, one, state.position)));
          const unowned = [...alerts, ...held].filter(({ owner }) => !owner);`,
@@ -18,24 +18,24 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'owner.snoozedUntil ?? owner.at + expiryMs',
     to: 'owner.snoozedUntil ?? Number.POSITIVE_INFINITY',
   }),
-  fault('paging-gives-up-after-an-hour', 1, `${ON_CALL}/decision.ts`, {
+  fault('paging-gives-up-after-an-hour', 2, `${ON_CALL}/decision.ts`, {
     from: 'const LATE_REPEAT_MS = 30 * MINUTE_MS;',
     to: 'const LATE_REPEAT_MS = 1000 * HOUR_MS;',
   }),
-  fault('an-outage-skips-the-fallback', 3, `${ON_CALL}/escalation.ts`, {
+  fault('an-outage-skips-the-fallback', 6, `${ON_CALL}/escalation.ts`, {
     from: 'const cards = unowned.filter((card) => !isDelegated(state, card))',
     to: `const isStale = ({ paged }: PagingCard) => paged && now - paged.lastAt > HOUR_MS;
          const cards = unowned.map((card) => (isStale(card) ? { ...card, paged: undefined } : card))`,
   }),
-  fault('a-warning-keeps-a-resolved-alert-paging', 5, `${ON_CALL}/ownership.ts`, {
+  fault('a-warning-keeps-a-resolved-alert-paging', 8, `${ON_CALL}/ownership.ts`, {
     from: 'const severities = pagingSeverities(state, author, mentioned ?? earlier);',
     to: 'const severities = wasWaiting ? SEVERITIES : pagingSeverities(state, author, mentioned ?? earlier);',
   }),
-  fault('somebody-outside-the-room-is-not-paged', 1, `${ON_CALL}/coverage.ts`, {
+  fault('somebody-outside-the-room-is-not-paged', 7, `${ON_CALL}/coverage.ts`, {
     from: '!person.rooms.has(room.key) && !mayBeAdded',
     to: '!person.rooms.has(room.key)',
   }),
-  fault('the-fallback-waits-for-somebody-without-a-device', 5, `${ON_CALL}/coverage.ts`, {
+  fault('the-fallback-waits-for-somebody-without-a-device', 3, `${ON_CALL}/coverage.ts`, {
     from: 'if (reachesSomebody(level)) afterMs',
     to: 'if (level.recipients.some(isPaged)) afterMs',
   }),
@@ -43,7 +43,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: "if (option === 'archived') return refuseClosingRoom(state, room);",
     to: '',
   }),
-  fault('another-webhook-uses-up-the-pages', 5, `${ON_CALL}/escalation.ts`, {
+  fault('another-webhook-uses-up-the-pages', 2, `${ON_CALL}/escalation.ts`, {
     from: '!audience.isTrusted && isAtHourlyLimit(state, first.author, monotonicTime)',
     to: "!hasAllowance(state, state.personNumbered(first.author)?.inviter ?? '', monotonicTime, 1)",
   }),
@@ -55,13 +55,13 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: '|| hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);',
     to: '|| hasLostAlert(state, row);',
   }),
-  fault('the-fallback-waits-for-a-broken-pager', 1, 'src/chat/features/outbox/senders.ts', {
+  fault('the-fallback-waits-for-a-broken-pager', 4, 'src/chat/features/outbox/senders.ts', {
     from: 'return channelProblem(state, channel) || refusal;',
     to: 'return channelProblem(state, channel);',
   }),
   fault('a-link-covers-alerts-that-came-after-its-page', 1, `${ON_CALL}/pagers.ts`, {
-    from: 'acknowledgeCard(application, person, card, revision)',
-    to: 'acknowledgeCard(application, person, card, state.position)',
+    from: 'acknowledgeCard(application, person, card, revision,',
+    to: 'acknowledgeCard(application, person, card, state.position,',
   }),
 ];
 
