@@ -4,7 +4,7 @@ import path from 'node:path';
 import { mutants } from './mutants';
 import { planOf } from './plan';
 import { runSeeds } from './pool';
-import { simulate } from './simulation';
+import { simulate, simulateScenario } from './simulation';
 
 test('the same seed gives a byte-identical run, and another seed a different one', async () => {
   const plan = planOf(3);
@@ -29,6 +29,11 @@ test.each([
 test.each([4, 11])("posts are still committed while one host's links drop large packets (seed %i)", async (seed) => {
   const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
+});
+
+test('pages reach all channels from before an upgrade until after it, while services fail and gateways freeze', async () => {
+  const plan = planOf(3, { servers: 3, kinds: ['pagers'] });
+  expect((await simulateScenario(plan, 'pagers')).violation).toBeUndefined();
 });
 
 // Each planted bug is listed with a seed that is known to find it. The next few seeds are tried as well, so that the test still passes when
