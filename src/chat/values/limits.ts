@@ -112,9 +112,9 @@ export const MAX_HEARTBEAT_SECONDS = 35 * 24 * 3600;
 export const MAX_CONTACT_METHODS_OF_ONE = 8;
 /**
  * The limits on the test pages that go to unconfirmed pagers, whose addresses may be strangers'. An address gets at most
- * `unanswered` of them in a week, whoever asks. Members may use only half of the chat's weekly limit.
+ * `unanswered` of them in a week, whoever asks, and one person cannot use them all up. Members may use only half of the chat's weekly limit.
  */
-export const PAGER_SETUPS = { ofOnePerDay: 10, unanswered: 5, ofAllPerWeek: 2000 } as const;
+export const PAGER_SETUPS = { ofOnePerDay: 10, unanswered: 5, unansweredOfOne: 3, ofAllPerWeek: 2000 } as const;
 /**
  * How often in a day the urgent messages and tests of one member and their bots may ring a pager. The pager services have
  * quotas, which the pages of trusted webhooks need. Repetitions may use only half of it.

@@ -36,6 +36,8 @@ export interface Outcome {
   readonly detail: string;
   /** Set if the page can be acknowledged in the service's own app: what `isAcknowledged` must ask about. */
   readonly receipt?: string;
+  /** Set if `check` fails too for as long as this failure lasts, so that a check that passes shows its end. */
+  readonly isSeenByCheck?: boolean;
   /** The positions of the withdrawn notifications that this attempt has dealt with, if that is not all of them. */
   readonly ended?: readonly number[];
 }

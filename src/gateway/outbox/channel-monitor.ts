@@ -38,10 +38,10 @@ export class ChannelMonitor {
     this.timer.clear();
   }
 
-  /** @param isPagerTest whether the attempt was a pager's test, whose address any member can choose so that it fails */
-  onOutcome({ result, detail }: Outcome, isPagerTest = false): void {
+  /** @param isAside whether the attempt was a pager's test or dismissal, whose failure does not show that pages would fail */
+  onOutcome({ result, detail }: Outcome, isAside = false): void {
     if (result === 'unavailable') this.pausedUntilMs = this.options.machine.clock.monotonicMs() + PAUSE_MS;
-    if (isPagerTest && result !== 'accepted') return;
+    if (isAside && result !== 'accepted') return;
     if (result !== 'skipped') this.setProblem(result === 'unavailable' ? detail : '');
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { DAY_MS } from '../../chat/values/limits';
-import type { PageReference } from '../../chat/values/outbox';
+import type { PageLink } from '../../chat/values/outbox';
 import type { Machine } from '../../lib/machine';
 import type { Sealer } from '../sessions/sealer';
 
@@ -12,7 +12,7 @@ const PURPOSE = 'page link';
 /** Each repetition of a page has a new link, so a link need only last until its recipient wakes up. */
 const VALID_MS = DAY_MS;
 
-type Sealed = [method: number, room: number, index: number, revision: number, expiresAtSeconds: number];
+type Sealed = [method: number, room: number, index: number, revision: number, expiresAtSeconds: number, log: string];
 
 export class PageLinks {
   constructor(
@@ -21,16 +21,16 @@ export class PageLinks {
   ) {}
 
   /** Returns the link's path, relative to the web app's URL. */
-  pathOf({ method, room, index, revision }: PageReference): string {
-    const sealed: Sealed = [method, room, index, revision, Math.ceil((this.clock.wallMs() + VALID_MS) / 1000)];
+  pathOf({ method, room, index, revision, log }: PageLink): string {
+    const sealed: Sealed = [method, room, index, revision, Math.ceil((this.clock.wallMs() + VALID_MS) / 1000), log];
     return `ack/${this.sealer.seal(PURPOSE, sealed)}`;
   }
 
   /** @returns undefined if the token is forged, damaged or has expired */
-  open(token: string): PageReference | undefined {
+  open(token: string): PageLink | undefined {
     const sealed = this.sealer.open<Sealed>(PURPOSE, token);
     if (!sealed || sealed[4] * 1000 < this.clock.wallMs()) return undefined;
-    const [method, room, index, revision] = sealed;
-    return { method, room, index, revision };
+    const [method, room, index, revision, , log] = sealed;
+    return { method, room, index, revision, log };
   }
 }

@@ -9,13 +9,7 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import {
-  CHANNEL_NAMES,
-  CHANNELS,
-  type ChannelName,
-  isPagerService,
-  type PageReference,
-} from '../../chat/values/outbox';
+import { CHANNEL_NAMES, CHANNELS, type ChannelName, isPagerService, type PageLink } from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
@@ -45,7 +39,7 @@ export interface SenderOptions {
   readonly derive: (purpose: string) => Uint8Array;
   /** Returns the web app's URL, and the path below it of the link that acknowledges a page. */
   readonly chatUrl: () => string;
-  readonly pageLinkOf: (page: PageReference) => string;
+  readonly pageLinkOf: (page: PageLink) => string;
   readonly machine: Pick<Machine, 'clock' | 'timers'>;
   readonly log: Logger;
 }
@@ -269,7 +263,7 @@ export class OutboxSender {
 
   private noteOutcome({ channel, kind, nick, invitation }: DueNotification, outcome: Outcome): void {
     const { machine, log } = this.options;
-    this.monitors.get(channel)?.onOutcome(outcome, kind === 'test' && isPagerService(channel));
+    this.monitors.get(channel)?.onOutcome(outcome, kind !== 'page' && isPagerService(channel));
     const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);
@@ -281,6 +275,7 @@ function reportOf({ channel, id, sent, ended, page }: DueNotification, outcome: 
   const handled = ended.filter(({ position }) => outcome.ended?.includes(position) ?? true);
   return {
     ...{ type: 'report-attempt', channel, id, result, detail: clipped(outcome.detail, MAX_PROBLEM_UNITS), sent },
+    isSeenByCheck: outcome.isSeenByCheck,
     ended: handled.map(({ position, time }) => ({ position, time })),
     receipt:
       page && receipt

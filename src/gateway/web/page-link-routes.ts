@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { Hono } from 'hono';
-import type { PageReference } from '../../chat/values/outbox';
+import type { PageLink } from '../../chat/values/outbox';
 import { setBounded } from '../../lib/bounded-map';
 import type { Machine } from '../../lib/machine';
 import { TokenBucket } from '../../lib/rate';
@@ -16,7 +16,7 @@ import type { Bindings } from '../http/server';
 import type { GatewaySession } from '../sessions/gateway-session';
 
 /** Returns what a link's token may acknowledge; undefined if the token is not valid. */
-export type OpenPageLink = (token: string) => PageReference | undefined;
+export type OpenPageLink = (token: string) => PageLink | undefined;
 
 /** Each POST becomes a log entry of the gateway, so the links of one contact method are limited to this rate. */
 const POSTS = { perSecond: 1, burst: 10 };
@@ -70,7 +70,7 @@ export function pageLinkRoutes(
 ) {
   const buckets = new Map<number, TokenBucket>();
 
-  function isWithinRate({ method }: PageReference): boolean {
+  function isWithinRate({ method }: PageLink): boolean {
     const nowMs = clock.monotonicMs();
     const bucket = buckets.get(method) ?? new TokenBucket(POSTS.perSecond, POSTS.burst, nowMs);
     setBounded(buckets, method, bucket, MAX_BUCKETS);

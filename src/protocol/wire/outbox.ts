@@ -34,6 +34,8 @@ export type EndedNotification = Of<typeof EndedNotification>;
 /** What a gateway needs for a page besides its message. The texts are sentences for the recipient. */
 const PageFacts = record({
   ...PAGE_REFERENCE,
+  /** The ID of the log, which a link must name. */
+  log: text,
   /** Why this person is paged. */
   reason: text,
   /** Since when an alert fires, in the recipient's time zone; '' for other messages. */

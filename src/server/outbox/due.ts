@@ -51,10 +51,10 @@ const UNREAD_MS = 15 * 60_000;
  */
 export const KINDS = {
   'security-notice': { rank: 0, heldBy: 'nothing', canEnd: false },
-  test: { rank: 0, heldBy: 'nothing', canEnd: false },
   page: { rank: 2, heldBy: 'pause', canEnd: true },
-  message: { rank: 3, heldBy: 'attention', canEnd: true },
-  reminder: { rank: 3, heldBy: 'attention', canEnd: true },
+  test: { rank: 3, heldBy: 'nothing', canEnd: false },
+  message: { rank: 4, heldBy: 'attention', canEnd: true },
+  reminder: { rank: 4, heldBy: 'attention', canEnd: true },
 } as const;
 export type QueuedKind = keyof typeof KINDS;
 
@@ -101,16 +101,18 @@ export function dueOf(chat: ChatState, contact: Contact, method: ContactMethod, 
   });
   const ended = queue.flatMap((one) => (one.why ? endedNotification(chat, contact, one, one.why) : []));
   const waiting = queue.filter(({ isShown, why }) => !isShown && !why);
-  const [first] = waiting.toSorted((a, b) => a.rank - b.rank);
+  const isHeld = ({ kind }: { readonly kind: QueuedKind }) => {
+    const { heldBy } = KINDS[kind];
+    const obeysPause = heldBy === 'attention' || (heldBy === 'pause' && !allowsUrgent(chat, person));
+    return obeysPause && isPaused(chat.table(Settings).of(person), time);
+  };
+  const first = waiting.toSorted((a, b) => a.rank - b.rank).find((one) => !isHeld(one));
   const heldBy = first && KINDS[first.kind].heldBy;
-  const obeysPause = heldBy === 'attention' || (heldBy === 'pause' && !allowsUrgent(chat, person));
-  const isHeld = obeysPause && isPaused(chat.table(Settings).of(person), time);
   const backoffMs = leftOf(method.retryAt - time, MAX_RETRY_MS);
   // A dismissal goes before ordinary notifications. It does not go before a page, which it would block if it kept failing.
-  if (ended.length > 0 && (!first || isHeld || heldBy === 'attention'))
+  if (ended.length > 0 && (!first || heldBy === 'attention'))
     return after(backoffMs, { type: 'withdraw', notifications: ended });
-  if (!first) return undefined;
-  if (isHeld) return { type: 'paused' };
+  if (!first) return waiting.length > 0 ? { type: 'paused' } : undefined;
 
   const unreadMs = sendsDigests ? leftOf(first.time + UNREAD_MS - time, UNREAD_MS) : activeMs(chat, contact, time);
   const fitsDigest = ({ kind }: typeof first) => sendsDigests && kind !== 'page' && kind !== 'test';

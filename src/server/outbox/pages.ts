@@ -76,6 +76,7 @@ export function pageFactsOf(
   const { revision = alert?.revision ?? 0, others = '' } = carriedBy(chat, run) ?? {};
   return {
     ...{ method, room: chat.roomsByKey.get(run.room)?.id ?? 0, index: run.index, revision },
+    log: chat.logId,
     reason: reasonFor(chat, chat.people.get(person) as Person, run, time),
     since: alert ? formatSince(alert.since, time, chat.table(Settings).of(person).timeZone) : '',
     others: withTexts ? others : others.replace(/, also .*/s, ''),

@@ -59,8 +59,8 @@ export const listed = (due: readonly DueNotification[]) => due.map(({ kind, nick
 
 /** The command that the link of a notification causes. */
 export function linkOf(due: DueNotification | undefined): CommandOf<'acknowledge-page'> {
-  const { method = 0, room = 0, index = 0, revision = 0 } = due?.page ?? {};
-  return { type: 'acknowledge-page', method, room, index, revision };
+  const { method = 0, room = 0, index = 0, revision = 0, log } = due?.page ?? {};
+  return { type: 'acknowledge-page', method, room, index, revision, log };
 }
 
 export function contentOf(due: DueNotification | undefined) {

@@ -1,7 +1,9 @@
 /** Tests how a pager is set up, what it is sent, and what an acknowledgement from outside the chat may do (ADR 102). */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { Pagers } from '../../../src/chat/features/outbox/pager-state';
+import { channelHealth } from '../../../src/chat/features/outbox/channel-health';
+import { setMailMethod } from '../../../src/chat/features/outbox/mail-state';
+import { PagerRings, Pagers } from '../../../src/chat/features/outbox/pager-state';
 import { senderOf } from '../../../src/chat/features/outbox/senders';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
@@ -306,4 +308,65 @@ describe('with two gateways,', () => {
     must(world, GATEWAY, offer('ntfy', 'down'), reportOf(page!));
     expect(dueBy(world, 'ntfy')).toEqual([]);
   });
+});
+
+test('a link from before a restore does not acknowledge the alert that has its place in the new log', () => {
+  const { world, page } = paged();
+  world.state.logId = 'f'.repeat(world.state.logId.length || 16);
+  expect(answerTo(world, GATEWAY, linkOf(page))).toContain('no longer');
+});
+
+test("one member cannot use up the test pages of a colleague's address, and a test that was not sent does not count", () => {
+  const world = withChannels();
+  const answers = [1, 2, 3, 4].map(() => answerTo(world, CAROL, setPager('webhook')));
+  expect(answers).toEqual(['ok', 'ok', 'ok', expect.stringContaining('has not acknowledged')]);
+  must(world, CAROL, { type: 'remove-pager', service: 'webhook' });
+  for (const result of ['rejected', 'unavailable', 'rejected', 'rejected', 'accepted'] as const) {
+    must(world, BOB, setPager('webhook'));
+    sendBy(world, 'webhook', result);
+  }
+});
+
+test('the fallback does not wait for somebody whose only pager the sender may ring no more today', () => {
+  const world = addPager(withChannels(), BOB);
+  must(world, ALICE, setGroup('leads', 'dave'), setFallback('oncall', 'leads'));
+  must(world, BOB, { type: 'unsubscribe', endpoint: endpointOf(BOB) });
+  world.unassign(BOB);
+  expect(pages(world, post(world, CAROL, urgent('@oncall')))).toEqual(['bob']);
+  const used = { budgetOwner: keyFor(CAROL), since: world.state.monotonicTime, rings: PAGER_RINGS_PER_DAY };
+  world.state.table(PagerRings).put(used);
+  expect(pages(world, post(world, CAROL, urgent('@oncall')))).toEqual(['dave,bob']);
+});
+
+test("a page goes before the tests that fill a channel's capacity", () => {
+  const world = addPager(withChannels(), BOB, 'pushover');
+  for (const session of [CAROL, DAVE]) must(world, session, setPager('pushover'));
+  post(world, CAROL, urgent('@bob'));
+  expect(listed(dueBy(world, 'pushover'))[0]).toBe('page to bob');
+});
+
+test('a gateway of 0.5.0 whose mail server works takes the mail from a newer one that fails, and keeps it', () => {
+  const world = withChannels();
+  const [first, second] = [0xd01, 0xd02].map(id) as [string, string];
+  for (const session of [first, second]) world.open(session, '', { visit: 'reading', key: keyFor(GATEWAY) });
+  must(world, GATEWAY, offer('mail', 'down'));
+  must(world, first, { type: 'send-mail', problem: '' });
+  expect([senderOf(world.state, 'mail'), answerTo(world, second, { type: 'send-mail', problem: '' })]).toEqual([
+    first,
+    expect.not.stringMatching('ok$'),
+  ]);
+});
+
+test.each([
+  ['a pager whose service then takes the dismissal', 'ntfy'],
+  ["a mail server, which the gateway's own check watches", 'mail'],
+] as const)('a page that has failed and was then acknowledged leaves no problem with %s', (_, channel) => {
+  const world = addPager(withChannels(), BOB);
+  setMailMethod(world.state, keyFor(BOB), 'bob@example.org', 0);
+  fire(world, CRITICAL);
+  const [page] = dueBy(world, channel);
+  must(world, GATEWAY, { ...reportOf(page!, 'unavailable'), isSeenByCheck: channel === 'mail' }, linkOf(page));
+  pass(world, MINUTE_MS);
+  sendBy(world, channel, channel === 'mail' ? 'skipped' : 'accepted');
+  expect(channelHealth(world.state).find((one) => one.channel === channel)?.level).toBe('warning');
 });

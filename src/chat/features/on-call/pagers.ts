@@ -46,10 +46,12 @@ function hashOfAddress(service: PagerService, address: string): string {
 /** Refuses a test page beyond the limits that keep the chat from being used to ring a stranger. */
 function refuseSetup({ state, application, person, actor }: Request, addressHash: string): Result {
   const setups = state.table(PagerSetups);
-  const { ofOnePerDay, unanswered, ofAllPerWeek } = PAGER_SETUPS;
+  const { ofOnePerDay, unanswered, unansweredOfOne, ofAllPerWeek } = PAGER_SETUPS;
   const recent = setups.find('by', person.key).filter(({ at }) => at > application.monotonicTime - DAY_MS);
   if (recent.length >= ofOnePerDay) return refuse('too-many-pager-setups', ofOnePerDay);
-  if (setups.count('addressHash', addressHash) >= unanswered) return refuse('pager-never-answers', unanswered);
+  const toAddress = setups.find('addressHash', addressHash);
+  if (toAddress.length >= unanswered || toAddress.filter(({ by }) => by === person.key).length >= unansweredOfOne)
+    return refuse('pager-never-answers', toAddress.length);
   return setups.size < ofAllPerWeek / (state.actsAsAdmin(actor) ? 1 : 2)
     ? undefined
     : refuse('too-many-pager-setups-in-all');
@@ -124,7 +126,7 @@ function acknowledgeTest(application: Application, pager: Pager, { address }: Co
  */
 const acknowledgePage = gatewayCommand(
   'acknowledge-page',
-  { ...PAGE_REFERENCE, inApp: optional(flag) },
+  { ...PAGE_REFERENCE, inApp: optional(flag), log: optional(textTo(64)) },
   (application, reference): Result => {
     const { state } = application;
     const { index, revision } = reference;
@@ -133,6 +135,8 @@ const acknowledgePage = gatewayCommand(
     const room = state.resolveRoom(key, reference.room) ?? '';
     if (!method || !isReachable(state, person, room) || isLockedOut(state, person.number))
       return refuse('page-link-ended');
+    // After a restore, the reference of an earlier page may name another message.
+    if ((reference.log ?? state.logId) !== state.logId) return refuse('page-link-ended');
     const pager = pagerOf(state, method);
     if (room === conversationKey(key, key) && pager?.test?.index === index)
       return void acknowledgeTest(application, pager, method);

@@ -33,6 +33,7 @@ import { replyDetailsIn, rootOf } from '../../values/replies';
 import { Texts } from '../../values/text';
 import { formatUrgency, type PageRecipients, URGENCY_DETAILS, type Urgency } from '../../values/urgency';
 import { setRecipients, settle } from '../notifications/inbox';
+import { mayRing, pagerOf } from '../outbox/pager-state';
 import { queuePage } from '../outbox/queue';
 import { ignores } from '../settings/settings';
 import { hasOpenClient, workingContactMethods } from './coverage';
@@ -152,10 +153,9 @@ function mayBePaged(state: ChatState, person: Person | undefined, room: string, 
 }
 
 /** Whether a page can get a person's attention, so that a fallback group should wait for them. */
-function mayBeWoken(state: ChatState, person: Person): boolean {
-  return (
-    !state.isEnabled(VERSION_0_6) || hasOpenClient(state, person) || workingContactMethods(state, person).length > 0
-  );
+function mayBeWoken(state: ChatState, person: Person, { payer }: UrgentMessage): boolean {
+  if (!state.isEnabled(VERSION_0_6) || hasOpenClient(state, person)) return true;
+  return workingContactMethods(state, person).some((one) => !pagerOf(state, one) || mayRing(state, payer, false));
 }
 
 /** Whether one of an escalation's groups has a fallback group that has not been paged yet. */
@@ -191,7 +191,7 @@ function page(application: Application, row: UrgentMessage): void {
     if (found.length === 0) emptyGroups.push(group.name);
     const { fallback } = group;
     if (!fallback || groups.some((one) => one.group === fallback.group)) continue;
-    const mayAnswer = found.some((one) => mayBeWoken(state, state.personNumbered(one) as Person));
+    const mayAnswer = found.some((one) => mayBeWoken(state, state.personNumbered(one) as Person, row));
     const at = Math.min(since + fallback.afterMinutes * MINUTE_MS, mayAnswer ? Number.POSITIVE_INFINITY : now);
     if (at <= now) groups.push({ group: fallback.group, since: at, via: 'fallback' });
     else dueAt = Math.min(dueAt, at);

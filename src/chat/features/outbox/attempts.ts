@@ -3,7 +3,7 @@
  * results of tests and the state of each contact method all follow from these reports.
  */
 
-import { count, listOf, optional, record, type ValuesOf } from '../../../lib/schema';
+import { count, flag, listOf, optional, record, type ValuesOf } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { UrgentMessages } from '../../rules/escalations';
 import { feature, gatewayCommand, type Result } from '../../rules/feature';
@@ -27,7 +27,7 @@ import {
 } from './contact-methods';
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
 import { recordPageAttempt } from './page-attempts';
-import { MAX_RECEIPTS, type Pager, Pagers, pagerOf } from './pager-state';
+import { MAX_RECEIPTS, type Pager, PagerSetups, Pagers, pagerOf } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
 import { ChannelOffers, recordOffer, ServerUrl } from './senders';
 import { AttemptCounts, countAttempt, PageWaits, ServiceFailures, UnacceptedPages } from './statistics';
@@ -60,10 +60,16 @@ export type Attempt = ValuesOf<typeof ATTEMPT> & {
  * The report is taken from any gateway. One that has lost the channel during an attempt has made that attempt all the same,
  * and refusing its report would send the notification again. `receipt` is set for a page that can be acknowledged in the
  * service's own app. `aborted` is a page that the gateway has given up, and that may have reached its pager all the same.
+ * `isSeenByCheck` marks a failure whose end the gateway's own check will show.
  */
 const report = gatewayCommand(
   'report-attempt',
-  { ...ATTEMPT, receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })), aborted: optional(QueueEntry) },
+  {
+    ...ATTEMPT,
+    receipt: optional(record({ ...PAGE_REFERENCE, receipt: Receipt })),
+    aborted: optional(QueueEntry),
+    isSeenByCheck: optional(flag),
+  },
   (application, attempt): Result => {
     const { method } = methodNumbered(application.state, attempt.id) ?? {};
     if (method && channelOf(method) !== attempt.channel) return refuse('not-push-sender');
@@ -95,6 +101,9 @@ function endTest(application: Application, person: PersonKey, test: QueuedNotifi
   if (isTest(application.state, person, test))
     recordTest(application, person, id, problem || (result === 'accepted' ? '' : 'its notice was deleted'));
   if (result === 'accepted') return;
+  // A test page that was not sent does not count against its address.
+  const setups = application.state.table(PagerSetups);
+  if (setups.has(String(id))) setups.merge({ method: id, addressHash: '' });
   updateContactMethod(application.state, id, (one) => ({
     ...one,
     notifications: one.notifications.filter(({ position }) => position !== test.position),

@@ -62,7 +62,7 @@ export const PagerSetups = table('pagerSetups', {
     by: PersonKey,
     /** When it was asked for, on the log's monotonic clock. */
     at: count,
-    /** A hash of the service and the address; '' once the address has acknowledged a test page. */
+    /** A hash of the service and the address; '' once the address has acknowledged a test page, or if this one was not sent. */
     addressHash: textTo(32),
   }),
   key: ({ method }) => String(method),
@@ -104,17 +104,26 @@ export function confirmedMethodsOf(state: ChatState, person: PersonKey): readonl
   return contactMethodsOf(state, person).filter((one) => !isUnconfirmed(state, one));
 }
 
+/** The rings that count against the limit of the account that causes them; undefined if that account has no limit. */
+function ringsOf(state: ChatState, sender: PersonKey) {
+  const budgetOwner = budgetOwnerOf(state, sender);
+  if (sender === NOTICE_SENDER || isTrustedToPage(state, budgetOwner)) return undefined;
+  const now = state.monotonicTime;
+  const before = state.table(PagerRings).get(budgetOwner);
+  return before && now < before.since + DAY_MS ? before : { budgetOwner, since: now, rings: 0 };
+}
+
+export function mayRing(state: ChatState, sender: PersonKey, isRepetition: boolean): boolean {
+  return (ringsOf(state, sender)?.rings ?? 0) < PAGER_RINGS_PER_DAY / (isRepetition ? 2 : 1);
+}
+
 /**
  * Counts one ring of a pager against the daily limit of the account that causes it.
  * @returns false if that limit is reached, so that the pager must not ring
  */
 export function takeRing(state: ChatState, sender: PersonKey, isRepetition: boolean): boolean {
-  const budgetOwner = budgetOwnerOf(state, sender);
-  if (sender === NOTICE_SENDER || isTrustedToPage(state, budgetOwner)) return true;
-  const now = state.monotonicTime;
-  const before = state.table(PagerRings).get(budgetOwner);
-  const { since, rings } = before && now < before.since + DAY_MS ? before : { since: now, rings: 0 };
-  if (rings >= PAGER_RINGS_PER_DAY / (isRepetition ? 2 : 1)) return false;
-  state.table(PagerRings).put({ budgetOwner, since, rings: rings + 1 });
+  if (!mayRing(state, sender, isRepetition)) return false;
+  const used = ringsOf(state, sender);
+  if (used) state.table(PagerRings).put({ ...used, rings: used.rings + 1 });
   return true;
 }

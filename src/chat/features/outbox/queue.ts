@@ -35,7 +35,7 @@ export const MAX_RETRY_MS = 10 * 60_000;
 /** The longest backoff while a page waits to be sent, and for a pager, which may ring until it is told that a page is over. */
 const MAX_PAGE_RETRY_MS = 30_000;
 /**
- * After this many consecutive failures, which take about a day, a contact method's pending notifications are dropped.
+ * After this many consecutive failures, which take about a day unless a page is waiting, a contact method's pending notifications are dropped.
  */
 const MAX_FAILURES = 150;
 

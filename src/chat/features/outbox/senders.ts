@@ -60,7 +60,8 @@ export function presentOffer(state: ChatState, channel: ChannelName): Offer | un
   // A gateway of 0.5.0 makes no offers, and sends mail only while it also sends the pushes.
   const withPushes =
     channel === 'web-push' ? pushes : channel === 'mail' && mail.session === pushes.session ? mail : [];
-  return [...offersOf(state, channel), withPushes].flat().find(({ session }) => isRunning(state, session));
+  const running = [...offersOf(state, channel), withPushes].flat().filter(({ session }) => isRunning(state, session));
+  return running.find(({ problem }) => problem === '') ?? running[0];
 }
 
 /** The session of the gateway that sends a channel's notifications; '' if there is none. */

@@ -26,7 +26,11 @@ const MAX_FAILING = 8;
 /** Members choose their push services, so the rows for those are limited, and expire. */
 const PUSH_FAILURES = { ofOne: 4, ofAll: 1024, keptMs: 7 * DAY_MS };
 
-type Attempt = QueueUpdate & { readonly id: number; readonly problem: string };
+type Attempt = QueueUpdate & {
+  readonly id: number;
+  readonly problem: string;
+  readonly isSeenByCheck?: boolean | undefined;
+};
 
 /** A service that has failed, and has accepted nothing since. */
 export const ServiceFailures = table('serviceFailures', {
@@ -106,8 +110,12 @@ export function countAttempt(application: Application, attempt: Attempt): void {
   if (!state.isEnabled(VERSION_0_6)) return;
   const counts = state.table(AttemptCounts);
   counts.put({ channel, result, attempts: (counts.get(`${channel} ${result}`)?.attempts ?? 0) + 1 });
-  // A dismissal proves nothing, because a service may take it and refuse pages. An address that has ended is nobody's fault.
-  if (result === 'skipped' || result === 'ended' || (sent.length === 0 && ended.length > 0)) return;
+  // A service that takes a dismissal is reachable again, but may still refuse pages, so its failure stays as a warning.
+  const isDismissal = sent.length === 0 && ended.length > 0;
+  const failure = state.table(ServiceFailures).get(serviceKey(channel));
+  if (isDismissal && result === 'accepted' && failure) state.table(ServiceFailures).put({ ...failure, outage: '' });
+  // An address that has ended is nobody's fault.
+  if (result === 'skipped' || result === 'ended' || isDismissal) return;
   const { person = '', method } = methodNumbered(state, id) ?? {};
   const host = method ? pushHostOf(method) : '';
   if (result !== 'accepted') return recordFailure(application, attempt, host);
@@ -129,7 +137,7 @@ function recordFailure({ state, monotonicTime: at }: Application, attempt: Attem
   const ofOthers = methods.filter((one) => (methodNumbered(state, one)?.person ?? person) !== person);
   state.table(ServiceFailures).put({
     ...{ channel, host, owner, problem, at },
-    outage: result === 'unavailable' && isConfirmed && !isOfTest ? problem : outage,
+    outage: result === 'unavailable' && isConfirmed && !isOfTest && !attempt.isSeenByCheck ? problem : outage,
     methods: isConfirmed ? [...ofOthers, id].slice(-MAX_FAILING) : methods,
   });
 }

@@ -33,7 +33,7 @@ export function mailChannel(server: MailServer, baseLink: () => string, clock: M
       if (!message) return SKIPPED;
       const { isGatewayRefused, ...outcome } = await server.send(message, signal);
       refusal = { detail: isGatewayRefused ? outcome.detail : '', untilMs: clock.monotonicMs() + REFUSED_MS };
-      return outcome;
+      return { ...outcome, isSeenByCheck: !isGatewayRefused };
     },
     check: async () => (await server.check()) || (clock.monotonicMs() < refusal.untilMs ? refusal.detail : ''),
   };

@@ -30,6 +30,9 @@ export function createChannel(options: PagerOptions): Channel {
   /** The answers that are not asked for again yet. Each is stored under what it concerns: a token, a path or a user key. */
   const holds = new Map<string, { readonly answer: Answer; readonly untilMs: number }>();
 
+  /** For each page, the step ID of the last repetition that this gateway has sent. */
+  const ringing = new Map<string, string>();
+
   /** Sends a POST if there are `fields`, and otherwise a GET. */
   async function request(path: string, fields?: Fields, signal?: AbortSignal): Promise<Answer> {
     const token = options.readSecret();
@@ -44,7 +47,8 @@ export function createChannel(options: PagerOptions): Channel {
     );
     const hold = (key: string, ms = HOLD_MS.refusal) =>
       setBounded(holds, key, { answer, untilMs: clock.monotonicMs() + ms }, MAX_HOLDS);
-    if (answer.status >= 500) hold(keys.token, HOLD_MS.serverError);
+    // A poll that fails must not hold up the pages.
+    if (answer.status >= 500) hold(fields ? keys.token : keys.path, HOLD_MS.serverError);
     else if (answer.json.token === 'invalid') hold(keys.token);
     else if (answer.json.user === 'invalid' && fields?.user) hold(keys.user);
     // A rejected POST needs no hold, because the outbox does not repeat it.
@@ -65,21 +69,32 @@ export function createChannel(options: PagerOptions): Channel {
     };
   }
 
-  async function send({ kind, address, pageId, page }: Notification, signal: AbortSignal): Promise<Outcome> {
-    // Without this, each repetition would add its own series of alarms.
-    const cancelled = await request(`/1/receipts/cancel_by_tag/${pageId}.json`, {}, signal);
-    if (!page) return outcomeOf(cancelled);
+  async function send({ kind, address, pageId, stepId, page }: Notification, signal: AbortSignal): Promise<Outcome> {
+    const cancel = (tag: string) => request(`/1/receipts/cancel_by_tag/${tag}.json`, {}, signal);
+    const previous = ringing.get(pageId);
+    if (!page) {
+      ringing.delete(pageId);
+      return outcomeOf(await cancel(pageId));
+    }
+    // Each repetition ends the alarm of the one before. If this gateway has sent that, it waits until the new one is
+    // accepted, so that a failure leaves the phone ringing.
+    const isRepetition = previous !== undefined && previous !== stepId;
+    if (!isRepetition) await cancel(pageId);
     const message = {
       user: address,
       priority: String(EMERGENCY_PRIORITY),
       retry: String(RETRY_SECONDS),
       expire: String(EXPIRE_SECONDS[kind === 'test' ? 'test' : 'page']),
-      tags: pageId,
+      tags: `${pageId},${stepId}`,
       title: clipped(page.title, MAX_UNITS.title),
       message: textOf(page),
       ...(page.url.length <= MAX_UNITS.url && { url: page.url, url_title: 'Open in the chat' }),
     };
-    return outcomeOf(await request('/1/messages.json', message, signal));
+    const outcome = outcomeOf(await request('/1/messages.json', message, signal));
+    if (outcome.result !== 'accepted') return outcome;
+    setBounded(ringing, pageId, stepId, MAX_HOLDS);
+    if (isRepetition) await cancel(previous).catch(() => {});
+    return outcome;
   }
 
   async function check(): Promise<string> {

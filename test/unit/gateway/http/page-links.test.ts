@@ -13,7 +13,7 @@ import { closeAll, closedLater } from '../../../support/harness/programs';
 
 afterEach(closeAll);
 
-const REFERENCE = { method: 7, room: 1, index: 3, revision: 40 };
+const REFERENCE = { method: 7, room: 1, index: 3, revision: 40, log: 'a1' };
 const time = { nowMs: 0 };
 const clock = { monotonicMs: () => time.nowMs, wallMs: () => 1_800_000_000_000 + time.nowMs };
 const linksWith = (key: number) => new PageLinks(new Sealer(Buffer.alloc(32, key), thisMachine), clock);

@@ -30,7 +30,7 @@ const PAGE: DueNotification = {
   messages: [runOf({ ...MESSAGE, room: 'ops', nick: 'ann', text: 'wake up' })],
   sent: [{ position: 40, time: 5 }],
   ended: [],
-  page: { ...REFERENCE, reason: '', since: '', others: '' },
+  page: { ...REFERENCE, log: '', reason: '', since: '', others: '' },
 };
 const ACCEPTED: Outcome = { result: 'accepted', detail: '' };
 const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
