@@ -111,7 +111,8 @@ const SCHEMA_CALL =
 /** Matches a constant's value that is a product of numbers and units of time. esbuild drops an unused constant only if it is a literal. */
 const PRODUCT = /(?<=^(?:export )?const [A-Z_]+ = )(?:[\d_]+ \* )+(?:[\d_]+|MINUTE_MS|HOUR_MS|DAY_MS)(?=;$)/gm;
 const UNITS = { MINUTE_MS: 60_000, HOUR_MS: 3_600_000, DAY_MS: 86_400_000 };
-const multiply = (product) => product.split(' * ').reduce((all, one) => all * (UNITS[one] ?? one.replaceAll('_', '')), 1);
+const multiply = (product) =>
+  product.split(' * ').reduce((all, one) => all * (UNITS[one] ?? one.replaceAll('_', '')), 1);
 
 /** Matches the schemas of the log entries that only servers write. Clients encode only the first kind, `Group` (a batch of commands). */
 const ENTRIES_OF_SERVERS = /(?<=const Entry = union\(\s+Group,).*?(?=\n\);)/s;
@@ -190,10 +191,11 @@ const SERVER_CONSTANTS = [
   ...['ChatLimits', 'PresentLimits', 'FIRST_LIMITS', 'CHAT_BOUNDS', 'BLANK_CREDENTIAL', 'JSON_FORMS'],
   // Parts of reports, log entries and the HTTP API, which only servers and gateways use.
   ...['BackupHealth', 'AnnounceAlerts', 'MEMBERS_KIND', 'HOST_ADMIN', 'PUBLIC_QUERIES'],
-  ...['PUBLIC_COMMANDS', 'CHANNELS', 'CHANNEL_NAMES', 'NOTICE_SENDER', 'Open', 'Timeline'],
+  ...['PUBLIC_COMMANDS', 'CHANNELS', 'CHANNEL_NAMES', 'NOTICE_SENDER', 'Open', 'Timeline', 'StoredEntry'],
   // Constants that the web app does not use. Their values are computed, so esbuild cannot tell that they are unused.
   ...['NAME_CHARACTERS', 'LONG_WORD', 'PageRecipients', 'FOLLOW_UP_MS', 'SEARCHED', 'WITH_ERASED_TEXT', 'BOTS_JSON'],
   ...['MAIL_TEST_RESULTS', 'MAX_METHODS_OF_ONE', 'PUSH_FAILURES', 'BURST', 'AUTHOR', 'EDIT_COMMAND'],
+  ...['FIRST_ENTRIES', 'EVICTED_PART', 'HASH_RANGE', 'ONGOING', 'ANY_NUMBER', 'Padding'],
   // The web app shows a timeline in a dialog, which loads the wording on demand.
   'timelineLines',
 ];

@@ -24,7 +24,7 @@ const EVICTED_PART = 1 / 8;
 const ENTRIES_PER_ROW = 8;
 
 /** `person`, `group` and `method` are numeric IDs. */
-const Entry = record({
+const StoredEntry = record({
   ...TIMELINE_FIELDS,
   person: optional(count),
   group: optional(count),
@@ -32,7 +32,7 @@ const Entry = record({
   channel: optional(ChannelName),
   detail: optional(Problem),
 });
-export type Entry = Of<typeof Entry>;
+export type Entry = Of<typeof StoredEntry>;
 export type NewEntry = Omit<Entry, 'time' | 'lastTime' | 'count'> & { readonly count?: number };
 
 /** How somebody has acknowledged a page. */
@@ -44,7 +44,7 @@ const Timeline = record({
   author: count,
   budgetOwner: PersonKey,
   /** In the order of their first times. */
-  entries: listOf(Entry, TIMELINE_ENTRIES.ofMessage),
+  entries: listOf(StoredEntry, TIMELINE_ENTRIES.ofMessage),
   /** When the row is deleted, on the log's monotonic clock. Each new entry postpones that. */
   keptUntil: count,
 });
