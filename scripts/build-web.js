@@ -242,11 +242,13 @@ function rulesIn(node) {
   if (['table', 'singleRow', 'jsonForm'].includes(name)) return [node];
   if (ts.isCallExpression(node) && node.expression.name?.text === 'publish')
     return [...rulesIn(node.expression), node.arguments[0]];
+  // The web app shows the pagers in a dialog, and never prints them.
+  const isNeverPrinted = (key) => key === 'format' && node.arguments[0].text === 'pagers';
   if (SERVER_ONLY.has(name))
     return node.arguments
       .at(-1)
       .properties.flatMap(({ name: key, initializer }) =>
-        initializer && SERVER_ONLY.get(name).includes(key.text) ? [initializer] : [],
+        initializer && (SERVER_ONLY.get(name).includes(key.text) || isNeverPrinted(key.text)) ? [initializer] : [],
       );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
