@@ -39,7 +39,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'if (reachesSomebody(level)) afterMs',
     to: 'if (level.recipients.some(isPaged)) afterMs',
   }),
-  fault('the-room-of-a-heartbeat-can-be-archived', 8, 'src/chat/rules/paging-rights.ts', {
+  fault('the-room-of-a-heartbeat-can-be-archived', 17, 'src/chat/rules/paging-rights.ts', {
     from: "if (option === 'archived') return refuseClosingRoom(state, room);",
     to: '',
   }),
@@ -59,7 +59,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'return channelProblem(state, channel) || refusal;',
     to: 'return channelProblem(state, channel);',
   }),
-  fault('a-link-covers-alerts-that-came-after-its-page', 1, `${ON_CALL}/pagers.ts`, {
+  fault('a-link-covers-alerts-that-came-after-its-page', 3, `${ON_CALL}/pagers.ts`, {
     from: 'acknowledgeCard(application, person, card, revision,',
     to: 'acknowledgeCard(application, person, card, state.position,',
   }),
