@@ -120,3 +120,18 @@ test('pages, polls and checks together use at most two connections, and the chec
   await all;
   expect(service.messages).toHaveLength(3);
 });
+
+test('a repetition that is refused leaves the earlier alarm ringing', async () => {
+  service.remaining = 1;
+  await pager.send(pageTo(USER));
+  expect((await pager.send(pageTo(USER, { stepId: 'p1-1' }))).result).toBe('unavailable');
+  expect(service.ringing).toHaveLength(1);
+});
+
+test('a server error for a receipt does not hold up pages', async () => {
+  const { answer } = service;
+  service.answer = (response, request) =>
+    request.method === 'GET' ? response.writeHead(500).end() : answer(response, request);
+  await pager.isAcknowledged?.('receipt');
+  expect((await pager.send(pageTo(USER))).result).toBe('accepted');
+});

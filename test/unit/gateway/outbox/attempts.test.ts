@@ -185,7 +185,7 @@ test("a receipt is asked about every five seconds, and an acknowledgement in the
   await pass(60_000);
   expect([gateway.isAcknowledged.mock.calls.length, gateway.commands]).toEqual([
     3,
-    [{ type: 'acknowledge-page', ...REFERENCE }],
+    [{ type: 'acknowledge-page', ...REFERENCE, inApp: true }],
   ]);
 });
 
