@@ -14,7 +14,16 @@ export const PAGE: PageContent = {
 
 export function pageTo(address: string, more: Partial<Notification> = {}): Notification {
   const unused = { channel: 'ntfy', id: 1, person: 1, messages: [], sent: [], ended: [] } as const;
-  return { ...unused, kind: 'page', nick: 'bob', address, pageId: 'p1', stepId: 'p1-0', page: PAGE, ...more };
+  return {
+    ...unused,
+    kind: 'page',
+    nick: 'bob',
+    address,
+    pageId: 'p1',
+    stepId: `${more.pageId ?? 'p1'}-0`,
+    page: PAGE,
+    ...more,
+  };
 }
 
 export function dismissalTo(address: string, more: Partial<Notification> = {}): Notification {

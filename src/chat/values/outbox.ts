@@ -104,7 +104,7 @@ export const CHANNELS: { readonly [Name in ChannelName]: ChannelRules } = {
 export const PAGE_REFERENCE = { method: count, room: count, index: count, revision: count };
 export type PageReference = ValuesOf<typeof PAGE_REFERENCE>;
 /** What a link holds. Unlike a receipt it outlives a restore, so it also has the ID of its log. */
-export type PageLink = PageReference & { readonly log: string };
+export type PageLink = PageReference & { readonly log: string; readonly isTest: boolean };
 
 /** The name under which a service knows a page that can be acknowledged in the service's own app. */
 export const Receipt = textTo(64);

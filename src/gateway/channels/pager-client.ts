@@ -34,6 +34,7 @@ export interface Answer {
   readonly status: number;
   /** The body if it is a JSON object, and otherwise an empty object. */
   readonly json: Readonly<Record<string, unknown>>;
+  readonly isHtml: boolean;
 }
 
 export class PagerClient {
@@ -98,12 +99,16 @@ export function isSuccess({ status }: Answer): boolean {
   return status >= 200 && status < 300;
 }
 
+function isHtml(body: Buffer): boolean {
+  return body.toString().trimStart().startsWith('<');
+}
+
 async function readAnswer(response: http.IncomingMessage): Promise<Answer> {
   const status = response.statusCode ?? 0;
   let body = Buffer.alloc(0);
   for await (const chunk of response) {
     body = Buffer.concat([body, chunk]);
-    if (body.length > MAX_ANSWER_BYTES) return { status, json: {} };
+    if (body.length > MAX_ANSWER_BYTES) return { status, json: {}, isHtml: isHtml(body) };
   }
-  return { status, json: Object(attempt(() => JSON.parse(body.toString()))) };
+  return { status, json: Object(attempt(() => JSON.parse(body.toString()))), isHtml: isHtml(body) };
 }

@@ -40,8 +40,8 @@ export class ChannelMonitor {
 
   /** @param isAside whether the attempt was a pager's test or dismissal, whose failure does not show that pages would fail */
   onOutcome({ result, detail }: Outcome, isAside = false): void {
-    if (result === 'unavailable') this.pausedUntilMs = this.options.machine.clock.monotonicMs() + PAUSE_MS;
     if (isAside && result !== 'accepted') return;
+    if (result === 'unavailable') this.pausedUntilMs = this.options.machine.clock.monotonicMs() + PAUSE_MS;
     if (result !== 'skipped') this.setProblem(result === 'unavailable' ? detail : '');
   }
 

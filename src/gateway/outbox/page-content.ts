@@ -67,7 +67,7 @@ function wordPage(message: MessageEvent, origin: string, { reason, since, others
   if (!alert || !card) {
     const lines = plainLines(text);
     const links = linksOf(text, false).map((url) => ({ title: 'Link', url }));
-    const title = [origin, lines.join(' ')].filter(Boolean).join(': ');
+    const title = lines.length > 0 ? `${origin}: ${lines.join(' ')}` : `A page from ${origin}`;
     return { title, lines: [...lines, since && `Firing ${since}.`, others, reason], links };
   }
   const count = alert.firing > 1 ? `${alert.firing} alerts are firing ` : 'Firing ';

@@ -12,7 +12,15 @@ const PURPOSE = 'page link';
 /** Each repetition of a page has a new link, so a link need only last until its recipient wakes up. */
 const VALID_MS = DAY_MS;
 
-type Sealed = [method: number, room: number, index: number, revision: number, expiresAtSeconds: number, log: string];
+type Sealed = [
+  method: number,
+  room: number,
+  index: number,
+  revision: number,
+  expiresAtSeconds: number,
+  log: string,
+  isTest: boolean,
+];
 
 export class PageLinks {
   constructor(
@@ -21,8 +29,16 @@ export class PageLinks {
   ) {}
 
   /** Returns the link's path, relative to the web app's URL. */
-  pathOf({ method, room, index, revision, log }: PageLink): string {
-    const sealed: Sealed = [method, room, index, revision, Math.ceil((this.clock.wallMs() + VALID_MS) / 1000), log];
+  pathOf({ method, room, index, revision, log, isTest }: PageLink): string {
+    const sealed: Sealed = [
+      method,
+      room,
+      index,
+      revision,
+      Math.ceil((this.clock.wallMs() + VALID_MS) / 1000),
+      log,
+      isTest,
+    ];
     return `ack/${this.sealer.seal(PURPOSE, sealed)}`;
   }
 
@@ -30,7 +46,7 @@ export class PageLinks {
   open(token: string): PageLink | undefined {
     const sealed = this.sealer.open<Sealed>(PURPOSE, token);
     if (!sealed || sealed[4] * 1000 < this.clock.wallMs()) return undefined;
-    const [method, room, index, revision, , log] = sealed;
-    return { method, room, index, revision, log };
+    const [method, room, index, revision, , log, isTest] = sealed;
+    return { method, room, index, revision, log, isTest };
   }
 }

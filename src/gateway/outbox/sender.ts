@@ -242,6 +242,8 @@ export class OutboxSender {
   private async send(session: ChatSession, due: DueNotification, signal: AbortSignal): Promise<Outcome> {
     const { derive, channels, chatUrl, pageLinkOf } = this.options;
     const { id, kind, address, channel } = due;
+    if (due.page?.isTrusted === false && channels[channel]?.isLowOnQuota?.())
+      return { result: 'skipped', detail: "the rest of the service's quota is kept for alerts" };
     const length = kind === 'invitation' ? SECRET_CHARS.link : kind === 'code' ? SECRET_CHARS.mailCode : 0;
     const code = length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
     if (code && (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;

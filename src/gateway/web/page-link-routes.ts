@@ -18,7 +18,7 @@ import type { GatewaySession } from '../sessions/gateway-session';
 /** Returns what a link's token may acknowledge; undefined if the token is not valid. */
 export type OpenPageLink = (token: string) => PageLink | undefined;
 
-/** Each POST becomes a log entry of the gateway, so the links of one contact method are limited to this rate. */
+/** Each POST becomes a log entry of the gateway, so the links of one page are limited to this rate. */
 const POSTS = { perSecond: 1, burst: 10 };
 const MAX_BUCKETS = 10_000;
 
@@ -46,6 +46,15 @@ function page(status: number, title: string, body: string, look = status === 200
 
 const button = (label: string) => `<form method="post"><button>${label}</button></form>`;
 
+const WORDS = {
+  page: {
+    title: 'You were paged',
+    ask: 'Acknowledge to say that you are on it.',
+    done: 'The repetitions have ended. If somebody else was first, they stay in charge.',
+  },
+  test: { title: 'A test page', ask: 'Acknowledge, and real pages will ring this phone.', done: 'This pager works.' },
+};
+
 function invalidLink(): Response {
   return page(410, 'This link is not valid', '<p>It has expired, or is incomplete. Nothing was acknowledged.</p>');
 }
@@ -68,25 +77,23 @@ export function pageLinkRoutes(
   gateway: GatewaySession,
   clock: Machine['clock'],
 ) {
-  const buckets = new Map<number, TokenBucket>();
+  const buckets = new Map<string, TokenBucket>();
 
-  function isWithinRate({ method }: PageLink): boolean {
+  function isWithinRate({ method, room, index, revision }: PageLink): boolean {
+    const key = `${method} ${room} ${index} ${revision}`;
     const nowMs = clock.monotonicMs();
-    const bucket = buckets.get(method) ?? new TokenBucket(POSTS.perSecond, POSTS.burst, nowMs);
-    setBounded(buckets, method, bucket, MAX_BUCKETS);
+    const bucket = buckets.get(key) ?? new TokenBucket(POSTS.perSecond, POSTS.burst, nowMs);
+    setBounded(buckets, key, bucket, MAX_BUCKETS);
     return bucket.take(1, nowMs);
   }
 
   return new Hono<{ Bindings: Bindings }>()
-    .get('/ack/:token', ({ req }) =>
-      open(req.param('token'))
-        ? page(
-            200,
-            'You were paged',
-            `<p>Acknowledge to say that you are on it. If the page is not meant for you, ignore it.</p>${button('Acknowledge')}`,
-          )
-        : invalidLink(),
-    )
+    .get('/ack/:token', ({ req }) => {
+      const link = open(req.param('token'));
+      if (!link) return invalidLink();
+      const { title, ask } = WORDS['isTest' in link && link.isTest ? 'test' : 'page'];
+      return page(200, title, `<p>${ask} If the page is not meant for you, ignore it.</p>${button('Acknowledge')}`);
+    })
     .post('/ack/:token', ({ req, env }) =>
       requests.run(
         env,
@@ -97,12 +104,7 @@ export function pageLinkRoutes(
           request.setTimeout();
           request.markSubmitted();
           orThrow(await request.wait(gateway.get().post({ type: 'acknowledge-page', ...reference })));
-          return page(
-            200,
-            'Acknowledged',
-            '<p>The repetitions have ended. If somebody else was first, they stay in charge.</p>',
-            'done',
-          );
+          return page(200, 'Acknowledged', `<p>${WORDS[reference.isTest ? 'test' : 'page'].done}</p>`, 'done');
         },
         failure,
       ),

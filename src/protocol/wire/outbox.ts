@@ -36,6 +36,9 @@ const PageFacts = record({
   ...PAGE_REFERENCE,
   /** The ID of the log, which a link must name. */
   log: text,
+  /** Whether it is a page of Synod itself or of a trusted webhook, and whether it is a test. */
+  isTrusted: flag,
+  isTest: flag,
   /** Why this person is paged. */
   reason: text,
   /** Since when an alert fires, in the recipient's time zone; '' for other messages. */

@@ -70,6 +70,7 @@ export class Backlog {
     for (const { person } of inFlight) addCount(perPerson, person, 1);
     const asked = Array.from(chat.table(UrgentMessages).values('asked'), (one) => chat.personNumbered(Number(one)));
     const paged = new Set(asked.flatMap((one) => (one && this.people.has(one.key) ? one.key : [])));
+    const share = Math.min(MAX_CONTACT_METHODS_OF_ONE, CHANNELS[this.channel].maxInFlight / 2);
     const chosen: Chosen[] = [];
     let againMs = Number.POSITIVE_INFINITY;
     for (const person of new Set([...paged, ...this.people])) {
@@ -77,7 +78,7 @@ export class Backlog {
       const contact = chat.table(Contacts).get(person) as Contact;
       // Attempts for contact methods that were since removed count too. Otherwise one person could take up the channel's
       // whole capacity by subscribing again and again.
-      let free = MAX_CONTACT_METHODS_OF_ONE - (perPerson.get(chat.people.get(person)?.number) ?? 0);
+      let free = share - (perPerson.get(chat.people.get(person)?.number) ?? 0);
       let isIdle = true;
       for (const method of contact?.methods.filter((one) => channelOf(one) === this.channel) ?? []) {
         const due = dueOf(chat, contact, method, time);

@@ -2,8 +2,10 @@
 
 import { byUrgency } from '../../chat/features/on-call/decision';
 import { type PagedAs, whyPaged } from '../../chat/features/on-call/escalation';
+import { isTrustedPage } from '../../chat/features/outbox/queue';
 import { clockIn } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
+import { escalationOf } from '../../chat/rules/escalations';
 import { AlertCards } from '../../chat/state/alerts';
 import { escalationKey, PagingCards } from '../../chat/state/paging';
 import type { Person } from '../../chat/state/people';
@@ -77,6 +79,8 @@ export function pageFactsOf(
   return {
     ...{ method, room: chat.roomsByKey.get(run.room)?.id ?? 0, index: run.index, revision },
     log: chat.logId,
+    isTrusted: isTrustedPage(chat, { ...run, isShown: false }),
+    isTest: !escalationOf(chat, person, run),
     reason: reasonFor(chat, chat.people.get(person) as Person, run, time),
     since: alert ? formatSince(alert.since, time, chat.table(Settings).of(person).timeZone) : '',
     others: withTexts ? others : others.replace(/, also .*/s, ''),

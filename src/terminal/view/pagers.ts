@@ -4,11 +4,10 @@ import { PAGER_SERVICES } from '../../chat/values/pager-services';
 import { formatPagerState, howToConfirm, NO_PAGER_SERVICE, type PagerRow } from '../../client/text/pagers';
 import { printableLine, wrap } from '../state/cells';
 import { qrRows } from './qr-code';
-import { SGR } from './style';
+import { BLACK_ON_WHITE, SGR } from './style';
 
 /** A QR code stands beside its text, so that it fits a window of 24 rows. It is left out if less than this width remains. */
 const MIN_TEXT_CELLS = 30;
-const BLACK_ON_WHITE = '\u001b[30;107m';
 
 /** @param unicode whether the terminal has the characters for a QR code */
 export function pagerRows(pagers: readonly PagerRow[], width: number, unicode: boolean): readonly string[] {

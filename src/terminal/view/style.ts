@@ -29,6 +29,9 @@ function isBackground(code: number): boolean {
   return (code >= 40 && code < 49) || (code >= 100 && code < 108);
 }
 
+/** The colours of a QR code, which a camera must read in any theme. */
+export const BLACK_ON_WHITE = '\u001b[30;107m';
+
 /** The symbols that the window draws. `ASCII_GLYPHS` replaces them on terminals without Unicode. */
 export const UNICODE_GLYPHS = {
   /** The marks for an unconfirmed post: queued, sent, refused, and written before the cluster was restored from a backup. */

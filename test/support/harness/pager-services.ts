@@ -77,7 +77,7 @@ export class Pushover extends Receiver {
   private readonly broken: string[] = [];
   private readonly refusedMs = new Map<string, number>();
   private readonly polledMs = new Map<string, number>();
-  private failedMs = Number.NEGATIVE_INFINITY;
+  private readonly failedMs = new Map<string, number>();
 
   constructor(private readonly nowMs = () => performance.now()) {
     super();
@@ -85,11 +85,11 @@ export class Pushover extends Receiver {
       const request = `${method} ${url} ${body}`;
       const since = (ms = Number.NEGATIVE_INFINITY) => nowMs() - ms;
       if (since(this.refusedMs.get(request)) < 10 * 60_000) this.broken.push(`repeated after a 4xx: ${request}`);
-      if (since(this.failedMs) < 5000) this.broken.push(`less than 5 s after a 5xx: ${request}`);
+      if (since(this.failedMs.get(url)) < 5000) this.broken.push(`less than 5 s after a 5xx: ${request}`);
       const { pathname, search } = new URL(url, this.url);
       const fields = Object.fromEntries(new URLSearchParams(method === 'GET' ? search : body));
       const [status, json] = this.reply(`${method} ${pathname}`, fields);
-      if (status >= 500) this.failedMs = nowMs();
+      if (status >= 500) this.failedMs.set(url, nowMs());
       else if (status >= 400) this.refusedMs.set(request, nowMs());
       await this.gate;
       response.writeHead(status).end(JSON.stringify({ ...json, status: status === 200 ? 1 : 0 }));

@@ -67,12 +67,11 @@ describe('the check of a channel', () => {
     expect(failing(world)).not.toContainEqual(expect.stringContaining('mail'));
   });
 
-  test('stays a problem after a page has failed although the gateway reports no problem, until a test is accepted', () => {
+  test('stays a problem after a page has failed although the gateway reports no problem, is a warning once the service answers again, and passes with a test', () => {
     const world = paged();
     must(world, GATEWAY, reportOf(dueBy(world, 'ntfy')[0] as never, 'unavailable'));
     fire(world, { ...CRITICAL, state: 'resolved' });
     pass(world, 10 * DAY_MS);
-    expect(listed(sendBy(world, 'ntfy'))).toEqual(['dismissal to bob', 'dismissal to carol']);
     expect(failing(world)).toEqual(['problem: channel ntfy']);
     expect(runQuery(world.state, keyFor(ALICE), 'channel-problems')).toEqual([
       {
@@ -81,6 +80,8 @@ describe('the check of a channel', () => {
         isProblem: true,
       },
     ]);
+    expect(listed(sendBy(world, 'ntfy'))).toEqual(['dismissal to bob', 'dismissal to carol']);
+    expect(failing(world)).toEqual(['warning: channel ntfy']);
     must(world, BOB, TEST);
     sendBy(world, 'ntfy');
     expect(failing(world)).toEqual([]);

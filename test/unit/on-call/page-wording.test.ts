@@ -98,7 +98,7 @@ test("if the admins keep texts out of mails, a pager's service learns no title, 
   );
   expect(given).not.toMatch(/Disk|wiki|\b(ant|bee|cat|dog|eel|fox)\b/);
   expect(contentOf(first)).toMatchObject({
-    title: 'monitor in #ops',
+    title: 'A page from monitor in #ops',
     text: expect.stringContaining('You are in @oncall'),
     links: [],
   });

@@ -38,9 +38,9 @@ const SINCE = { since: VERSION_0_6 };
 // ---- Setting up ---------------------------------------------------------------------------------------------------
 
 function hashOfAddress(service: PagerService, address: string): string {
-  // A phone number can be written in many ways, which must all count against one limit.
+  // A phone number can be written in many ways, which must all count against one limit. They share its last digits.
   const plain = address.toLowerCase().replace(/^(\+|00)|[^a-z\d]/g, '');
-  return sha256(new TextEncoder().encode(`${service} ${plain}`)).slice(0, 32);
+  return sha256(new TextEncoder().encode(`${service} ${/\d{9}$/.exec(plain) ?? plain}`)).slice(0, 32);
 }
 
 /** Refuses a test page beyond the limits that keep the chat from being used to ring a stranger. */

@@ -153,7 +153,9 @@ function recordAtPager(
   const position = sent[0]?.position ?? 0;
   const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RECEIPT_MS }] : [];
   // A failure of the whole service says nothing about the address, but the person who waits for a test must learn of it.
-  const isAboutAddress = sent.length > 0 && (isOfTest || (result !== 'skipped' && result !== 'unavailable'));
+  const isAboutAddress =
+    sent.length > 0 &&
+    ((isOfTest && pager.unconfirmedUntil !== undefined) || (result !== 'skipped' && result !== 'unavailable'));
   state.table(Pagers).put({
     ...pager,
     test: isOfTest && pager.test ? { ...pager.test, isAccepted } : pager.test,

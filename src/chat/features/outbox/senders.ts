@@ -59,7 +59,11 @@ export function presentOffer(state: ChatState, channel: ChannelName): Offer | un
   const mail = state.table(MailService).of();
   // A gateway of 0.5.0 makes no offers, and sends mail only while it also sends the pushes.
   const withPushes =
-    channel === 'web-push' ? pushes : channel === 'mail' && mail.session === pushes.session ? mail : [];
+    channel === 'web-push'
+      ? pushes
+      : channel === 'mail' && mail.session === pushes.session && !state.table(ChannelOffers).has(`mail ${mail.session}`)
+        ? mail
+        : [];
   const running = [...offersOf(state, channel), withPushes].flat().filter(({ session }) => isRunning(state, session));
   return running.find(({ problem }) => problem === '') ?? running[0];
 }

@@ -19,6 +19,8 @@ const MAX_ACTIONS = 3;
 const MAX_TITLE_UNITS = 250;
 const MAX_LINK_BYTES = 1000;
 const MAX_LABEL_UNITS = 30;
+/** The part of the daily quota that only the pages of alerts may use. The public server allows 250 in all. */
+const RESERVED_MESSAGES = 100;
 const MAX_REMEMBERED_PAGES = 10_000;
 /** The statuses that concern one topic or message. A member chooses the topic, so they must not pause the channel for everybody. */
 const REJECTIONS = [400, 403, 413];
@@ -27,13 +29,19 @@ export function createChannel(options: PagerOptions): Channel {
   const client = new PagerClient(options);
   /** For each page, the sequence ID of the last notification that this gateway has sent. */
   const shown = new Map<string, string>();
+  /** How many messages are left of the daily quota, by the last check and this gateway's requests since. */
+  let remaining = Number.POSITIVE_INFINITY;
 
   function request(request: Request, signal?: AbortSignal): Promise<Answer> {
     const token = options.readSecret();
+    if (request.method !== 'GET') remaining -= 1;
     return client.request({ ...request, headers: token ? { authorization: `Bearer ${token}` } : {} }, signal);
   }
 
   function outcomeOf(answer: Answer, topic: string): Outcome {
+    // A proxy in front of ntfy may answer with its sign-in page.
+    if (answer.isHtml && isSuccess(answer))
+      return { result: 'unavailable', detail: client.describe(answer, 'not the answer of an ntfy server') };
     const result = isSuccess(answer) ? 'accepted' : REJECTIONS.includes(answer.status) ? 'rejected' : 'unavailable';
     return { result, detail: client.describe(answer, answer.json.error, topic) };
   }
@@ -64,11 +72,11 @@ export function createChannel(options: PagerOptions): Channel {
     const answer = await request({ method: 'GET', path: '/v1/account' });
     if (!isSuccess(answer)) return client.describe(answer, answer.json.error);
     if (!answer.json.stats) return client.describe(answer, 'not the answer of an ntfy server');
-    const isUsedUp = Object(answer.json.stats).messages_remaining === 0;
-    return isUsedUp ? client.describe(answer, 'the daily quota of messages is used up') : '';
+    remaining = Object(answer.json.stats).messages_remaining ?? Number.POSITIVE_INFINITY;
+    return remaining === 0 ? client.describe(answer, 'the daily quota of messages is used up') : '';
   }
 
-  return { send, check };
+  return { send, check, isLowOnQuota: () => remaining < RESERVED_MESSAGES };
 }
 
 function messageOf(topic: string, sequenceId: string, page: PageContent): string {

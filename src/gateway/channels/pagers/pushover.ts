@@ -20,6 +20,8 @@ const MAX_UNITS = { text: 1024, title: 250, url: 512 };
 /** The part of the text that the links may take. */
 const MAX_LINKS_UNITS = 500;
 const HOLD_MS = { serverError: 5000, refusal: 15 * MINUTE_MS };
+/** The part of the monthly quota that only the pages of alerts may use. */
+const RESERVED_MESSAGES = 1000;
 const MAX_HOLDS = 10_000;
 
 type Fields = Readonly<Record<string, string>>;
@@ -32,6 +34,8 @@ export function createChannel(options: PagerOptions): Channel {
 
   /** For each page, the step ID of the last repetition that this gateway has sent. */
   const ringing = new Map<string, string>();
+
+  let remaining = Number.POSITIVE_INFINITY;
 
   /** Sends a POST if there are `fields`, and otherwise a GET. */
   async function request(path: string, fields?: Fields, signal?: AbortSignal): Promise<Answer> {
@@ -47,8 +51,9 @@ export function createChannel(options: PagerOptions): Channel {
     );
     const hold = (key: string, ms = HOLD_MS.refusal) =>
       setBounded(holds, key, { answer, untilMs: clock.monotonicMs() + ms }, MAX_HOLDS);
-    // A poll that fails must not hold up the pages.
-    if (answer.status >= 500) hold(fields ? keys.token : keys.path, HOLD_MS.serverError);
+    // A poll or a cancellation that fails must not hold up the pages. An answer without Pushover's JSON is a proxy's.
+    const isPassing = answer.status >= 500 || (answer.status >= 400 && answer.json.status !== 0);
+    if (isPassing) hold(fields?.user ? keys.token : keys.path, HOLD_MS.serverError);
     else if (answer.json.token === 'invalid') hold(keys.token);
     else if (answer.json.user === 'invalid' && fields?.user) hold(keys.user);
     // A rejected POST needs no hold, because the outbox does not repeat it.
@@ -100,6 +105,7 @@ export function createChannel(options: PagerOptions): Channel {
   async function check(): Promise<string> {
     const answer = await request('/1/apps/limits.json');
     const { result, detail } = outcomeOf(answer);
+    if (result === 'accepted') remaining = Number(answer.json.remaining);
     if (result !== 'accepted') return detail;
     return answer.json.remaining === 0 ? client.describe(answer, 'the monthly quota of messages is used up') : '';
   }
@@ -108,7 +114,7 @@ export function createChannel(options: PagerOptions): Channel {
     return (await request(`/1/receipts/${encodeURIComponent(receipt)}.json`)).json.acknowledged === 1;
   }
 
-  return { send, check, isAcknowledged };
+  return { send, check, isAcknowledged, isLowOnQuota: () => remaining < RESERVED_MESSAGES };
 }
 
 /** Whether Pushover refuses a message or its recipient, and not this gateway. */

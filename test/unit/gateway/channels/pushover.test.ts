@@ -104,7 +104,8 @@ test('after a server error, nothing is sent for 5 s', async () => {
   service.isBroken = false;
   pager.time.pass(4999);
   await Promise.all([pager.send(pageTo(USER)), pager.check?.(), pager.isAcknowledged?.('receipt')]);
-  expect(service.requests).toHaveLength(1);
+  // These are the cancellation and the message of the first attempt.
+  expect(service.requests).toHaveLength(2);
   pager.time.pass(1);
   expect((await pager.send(pageTo(USER))).result).toBe('accepted');
 });
@@ -134,4 +135,24 @@ test('a server error for a receipt does not hold up pages', async () => {
     request.method === 'GET' ? response.writeHead(500).end() : answer(response, request);
   await pager.isAcknowledged?.('receipt');
   expect((await pager.send(pageTo(USER))).result).toBe('accepted');
+});
+
+test("a cancellation that fails does not hold up its page, and a proxy's 429 holds up pages for only 5 s", async () => {
+  const { answer } = service;
+  service.answer = (response, request) =>
+    /cancel/.test(request.url) ? response.writeHead(500).end() : answer(response, request);
+  expect((await pager.send(pageTo(USER))).result).toBe('accepted');
+  service.answer = (response) => response.writeHead(429).end('<html>');
+  expect((await pager.send(pageTo(USER, { pageId: 'p2' }))).result).toBe('unavailable');
+  service.answer = answer;
+  pager.time.pass(5000);
+  expect((await pager.send(pageTo(USER, { pageId: 'p2' }))).result).toBe('accepted');
+});
+
+test('the check finds out when the quota is nearly used up', async () => {
+  await pager.check?.();
+  expect(pager.isLowOnQuota?.()).toBe(false);
+  service.remaining = 999;
+  await pager.check?.();
+  expect(pager.isLowOnQuota?.()).toBe(true);
 });

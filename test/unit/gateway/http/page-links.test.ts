@@ -13,7 +13,7 @@ import { closeAll, closedLater } from '../../../support/harness/programs';
 
 afterEach(closeAll);
 
-const REFERENCE = { method: 7, room: 1, index: 3, revision: 40, log: 'a1' };
+const REFERENCE = { method: 7, room: 1, index: 3, revision: 40, log: 'a1', isTest: false };
 const time = { nowMs: 0 };
 const clock = { monotonicMs: () => time.nowMs, wallMs: () => 1_800_000_000_000 + time.nowMs };
 const linksWith = (key: number) => new PageLinks(new Sealer(Buffer.alloc(32, key), thisMachine), clock);
@@ -81,9 +81,9 @@ test.each([
   },
 );
 
-test("the links of one contact method cannot flood the log, and do not use up another's rate", async () => {
+test("the link of one page cannot flood the log, and does not use up the rate of its recipient's next page", async () => {
   const { commands, request } = await gateway();
   for (let count = 0; count < 12; count += 1) await request('POST');
   expect([commands.length, (await request('POST')).status]).toEqual([10, 429]);
-  expect((await request('POST', linksWith(1).pathOf({ ...REFERENCE, method: 8 }))).status).toBe(200);
+  expect((await request('POST', linksWith(1).pathOf({ ...REFERENCE, revision: 41 }))).status).toBe(200);
 });

@@ -30,7 +30,7 @@ const PAGE: DueNotification = {
   messages: [runOf({ ...MESSAGE, room: 'ops', nick: 'ann', text: 'wake up' })],
   sent: [{ position: 40, time: 5 }],
   ended: [],
-  page: { ...REFERENCE, log: '', reason: '', since: '', others: '' },
+  page: { ...REFERENCE, log: '', isTrusted: true, isTest: false, reason: '', since: '', others: '' },
 };
 const ACCEPTED: Outcome = { result: 'accepted', detail: '' };
 const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
@@ -44,11 +44,13 @@ class Gateway {
   poll: { request: OutboxRequest; reply(answer: object): void } | undefined;
   /** By how much the clocks have run ahead of the timers, as they do while a process is frozen. */
   frozenMs = 0;
+  isLowOnQuota = false;
   private onPushesDue = () => {};
 
   constructor() {
     const channel: Channel = {
       isAcknowledged: this.isAcknowledged,
+      isLowOnQuota: () => this.isLowOnQuota,
       send: (notification, signal) =>
         new Promise((end) => {
           this.attempts.push({ notification, signal, end });
@@ -202,4 +204,12 @@ test('until all servers are upgraded, a gateway polls and reports as 0.5.0 does,
   await gateway.replies(downgradeAnswer(answerWith({}), 'mails'));
   await pass(10_000);
   expect(gateway.poll?.request.type).toBe('outbox');
+});
+
+test("the rest of a service's quota goes only to the pages of trusted webhooks", async () => {
+  const gateway = new Gateway();
+  gateway.isLowOnQuota = true;
+  await gateway.isTold({ due: [PAGE, { ...PAGE, id: 8, page: { ...PAGE.page!, isTrusted: false } }] });
+  expect(gateway.attempts.map(({ notification }) => notification.id)).toEqual([7]);
+  expect(gateway.commands).toMatchObject([{ id: 8, result: 'skipped', detail: expect.stringContaining('quota') }]);
 });
