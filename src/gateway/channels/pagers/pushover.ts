@@ -20,6 +20,8 @@ const MAX_UNITS = { text: 1024, title: 250, url: 512 };
 /** The part of the text that the links may take. */
 const MAX_LINKS_UNITS = 500;
 const HOLD_MS = { serverError: 5000, refusal: 15 * MINUTE_MS };
+/** The part of the monthly quota that only the pages of alerts may use. */
+const RESERVED_MESSAGES = 1000;
 const MAX_HOLDS = 10_000;
 
 type Fields = Readonly<Record<string, string>>;
@@ -29,6 +31,11 @@ export function createChannel(options: PagerOptions): Channel {
   const { clock } = options.machine;
   /** The answers that are not asked for again yet. Each is stored under what it concerns: a token, a path or a user key. */
   const holds = new Map<string, { readonly answer: Answer; readonly untilMs: number }>();
+
+  /** For each page, the step ID of the last repetition that this gateway has sent. */
+  const ringing = new Map<string, string>();
+
+  let remaining = Number.POSITIVE_INFINITY;
 
   /** Sends a POST if there are `fields`, and otherwise a GET. */
   async function request(path: string, fields?: Fields, signal?: AbortSignal): Promise<Answer> {
@@ -44,7 +51,9 @@ export function createChannel(options: PagerOptions): Channel {
     );
     const hold = (key: string, ms = HOLD_MS.refusal) =>
       setBounded(holds, key, { answer, untilMs: clock.monotonicMs() + ms }, MAX_HOLDS);
-    if (answer.status >= 500) hold(keys.token, HOLD_MS.serverError);
+    // A poll or a cancellation that fails must not hold up the pages. An answer without Pushover's JSON is a proxy's.
+    const isPassing = answer.status >= 500 || (answer.status >= 400 && answer.json.status !== 0);
+    if (isPassing) hold(fields?.user ? keys.token : keys.path, HOLD_MS.serverError);
     else if (answer.json.token === 'invalid') hold(keys.token);
     else if (answer.json.user === 'invalid' && fields?.user) hold(keys.user);
     // A rejected POST needs no hold, because the outbox does not repeat it.
@@ -65,15 +74,22 @@ export function createChannel(options: PagerOptions): Channel {
     };
   }
 
-  async function send({ kind, address, pageId, page }: Notification, signal: AbortSignal): Promise<Outcome> {
-    // Without this, each repetition would add its own series of alarms.
-    const cancelled = await request(`/1/receipts/cancel_by_tag/${pageId}.json`, {}, signal);
-    if (!page) return outcomeOf(cancelled);
+  async function send({ kind, address, pageId, stepId, page }: Notification, signal: AbortSignal): Promise<Outcome> {
+    const cancel = (tag: string) => request(`/1/receipts/cancel_by_tag/${tag}.json`, {}, signal);
+    const previous = ringing.get(pageId);
+    if (!page) {
+      ringing.delete(pageId);
+      return outcomeOf(await cancel(pageId));
+    }
+    // Each repetition ends the alarm of the one before. If this gateway has sent that, it waits until the new one is
+    // accepted, so that a failure leaves the phone ringing.
+    const isRepetition = previous !== undefined && previous !== stepId;
+    if (!isRepetition) await cancel(pageId);
     const emergency = {
       priority: String(EMERGENCY_PRIORITY),
       retry: String(RETRY_SECONDS),
       expire: String(EXPIRE_SECONDS[kind === 'test' ? 'test' : 'page']),
-      tags: pageId,
+      tags: `${pageId},${stepId}`,
     };
     const message = {
       user: address,
@@ -82,12 +98,17 @@ export function createChannel(options: PagerOptions): Channel {
       message: textOf(page),
       ...(page.url.length <= MAX_UNITS.url && { url: page.url, url_title: 'Open in the chat' }),
     };
-    return outcomeOf(await request('/1/messages.json', message, signal));
+    const outcome = outcomeOf(await request('/1/messages.json', message, signal));
+    if (outcome.result !== 'accepted') return outcome;
+    setBounded(ringing, pageId, stepId, MAX_HOLDS);
+    if (isRepetition) await cancel(previous).catch(() => {});
+    return outcome;
   }
 
   async function check(): Promise<string> {
     const answer = await request('/1/apps/limits.json');
     const { result, detail } = outcomeOf(answer);
+    if (result === 'accepted') remaining = Number(answer.json.remaining);
     if (result !== 'accepted') return detail;
     return answer.json.remaining === 0 ? client.describe(answer, 'the monthly quota of messages is used up') : '';
   }
@@ -96,7 +117,7 @@ export function createChannel(options: PagerOptions): Channel {
     return (await request(`/1/receipts/${encodeURIComponent(receipt)}.json`)).json.acknowledged === 1;
   }
 
-  return { send, check, isAcknowledged };
+  return { send, check, isAcknowledged, isLowOnQuota: () => remaining < RESERVED_MESSAGES };
 }
 
 /** Whether Pushover refuses a message or its recipient, and not this gateway. */
