@@ -1,5 +1,6 @@
 # An Alertmanager configuration that sends alerts and a heartbeat to Synod. docs/how-to/alerts.md explains it step by step.
 # Replace the three hosts, and replace ALERTS_SECRET and WATCHDOG_SECRET with the last parts of your two webhooks' URLs.
+# Give the receiver outside-synod a way to wake you that does not need Synod.
 route:
   receiver: synod
   # Alerts that Alertmanager groups together are shown on one card in Synod.
@@ -10,6 +11,11 @@ route:
   # Alertmanager has resolved only because it had lost its connection to Prometheus.
   repeat_interval: 5m
   routes:
+    # These alerts of ops/prometheus/alerts.yml say that Synod is down or cannot page, so they must not go to Synod.
+    - matchers: [deliver = outside-synod]
+      receiver: outside-synod
+      repeat_interval: 1h
+
     # The Watchdog alert of watchdog.rules.yml is the heartbeat. Alertmanager sends only at multiples of group_interval,
     # so repeat_interval must be shorter than that to get a request every minute.
     - matchers: [alertname = Watchdog]
@@ -32,3 +38,9 @@ receivers:
       - url: https://a.example.org/hooks/WATCHDOG_SECRET
       - url: https://b.example.org/hooks/WATCHDOG_SECRET
       - url: https://c.example.org/hooks/WATCHDOG_SECRET
+
+  # Any receiver of Alertmanager will do, such as email_configs or telegram_configs.
+  - name: outside-synod
+    pushover_configs:
+      - user_key: PUSHOVER_USER_KEY
+        token: PUSHOVER_TOKEN

@@ -1,19 +1,20 @@
 # Alerting rules for Synod. Each Prometheus job is one cluster.
 # A critical alert means that people cannot chat, or that messages or pages are at risk. A warning can wait until the morning.
+# Synod cannot be relied on to deliver the alerts with the label deliver: outside-synod. examples/alertmanager.yml routes them elsewhere.
 groups:
   - name: synod
     rules:
       - alert: SynodNoServerServes
         expr: count by (job) (up{job=~"synod.*"}) unless on (job) synod_ready{part="server"} == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, deliver: outside-synod }
         annotations:
           summary: "No server of {{ $labels.job }} is serving, so nobody can post. Get a majority of the servers running again; synod doctor says what is missing."
 
       - alert: SynodNoBalancerServes
         expr: count by (job) (synod_ready{part="server"} == 1) unless on (job) synod_ready{part="balancer"} == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, deliver: outside-synod }
         annotations:
           summary: "No balancer of {{ $labels.job }} is serving, so nobody can connect. Start a balancer."
 
@@ -37,20 +38,20 @@ groups:
       - alert: SynodPagesReachNobody
         expr: min by (job, name) (synod_check{subject="paging"}) == 2
         for: 15m
-        labels: { severity: critical }
+        labels: { severity: critical, deliver: outside-synod }
         annotations:
           summary: "{{ $labels.job }}: {{ $labels.name }} would wake nobody on call. synod status says why, and what to do."
 
       - alert: SynodChannelFails
         expr: min by (job, name) (synod_check{subject="channels"}) == 2
         for: 15m
-        labels: { severity: critical }
+        labels: { severity: critical, deliver: outside-synod }
         annotations:
           summary: "{{ $labels.job }}: {{ $labels.name }} fails, so pages may not arrive. synod status says why, and what to do."
 
       - alert: SynodPageNotAccepted
         expr: min by (job) (synod_oldest_unaccepted_page_age_seconds) > 120
-        labels: { severity: critical }
+        labels: { severity: critical, deliver: outside-synod }
         annotations:
           summary: "{{ $labels.job }} has been paging for over two minutes, and no service has accepted a page. Reach those on call in another way, and run synod status."
 

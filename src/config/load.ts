@@ -80,6 +80,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
       const pager = written.pagers?.[service];
       return pager ? { service, url: pager.url } : [];
     }),
+    watchdog: written.watchdog,
     url,
     formerHost: written.formerHost,
     certificates: written.certificates,
@@ -134,7 +135,7 @@ function readText(file: string): string {
 function showIssue(file: string, written: unknown, issue: z.core.$ZodIssue): readonly string[] {
   if (issue.code !== 'unrecognized_keys') {
     const found = valueAt(written, issue.path);
-    const mayHavePassword = found !== undefined && /^(mail(\.url)?$|pagers)/.test(showPath(issue.path));
+    const mayHavePassword = found !== undefined && /^(mail(\.url)?$|pagers|watchdog)/.test(showPath(issue.path));
     return [showProblem(placeOf(file, issue.path), mayHavePassword ? '…' : found, issue.message)];
   }
   return issue.keys.map((key) => {

@@ -233,10 +233,11 @@ function isPagerUrl(text: string): boolean {
   return /^https?:\/\/[^/?#@\s]+([/?][^#\s]*)?$/i.test(text) && URL.canParse(text);
 }
 
+const pagerUrl = z.string(A_PAGER_URL).refine(isPagerUrl, A_PAGER_URL);
+
 function pager(service: PagerService) {
   const { defaultUrl } = PAGER_SERVICES[service];
-  const url = z.string(A_PAGER_URL).refine(isPagerUrl, A_PAGER_URL);
-  return object('an object with url', { url: defaultUrl ? url.default(defaultUrl) : url }).optional();
+  return object('an object with url', { url: defaultUrl ? pagerUrl.default(defaultUrl) : pagerUrl }).optional();
 }
 
 /** The services through which the gateways page. docs/how-to/pagers.md explains the keys. */
@@ -298,6 +299,7 @@ export const clusterSchema = object('an object with cluster, servers and balance
   signIn: object('an object with oidc', { oidc }).optional(),
   mail: mail.optional(),
   pagers: pagers.optional(),
+  watchdog: object('an object with url', { url: pagerUrl }).optional(),
   timeouts: section(TIMEOUT_SETTINGS).prefault({}),
   limits: section(LIMIT_SETTINGS).prefault({}),
 }).refine(({ servers, founders }) => founders !== undefined || CLUSTER_SIZES.includes(servers.length), {
@@ -355,6 +357,8 @@ export interface ClusterConfig {
   /** The gateways' mail server. Its `url` may contain a password, and so must never be shown. */
   readonly mail?: ClusterFile['mail'];
   readonly pagers: readonly PagerConfig[];
+  /** The monitor that expects a request every minute. The path and query of its `url` are secret, and so must never be shown. */
+  readonly watchdog?: ClusterFile['watchdog'];
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
   /** The chat's previous host name, from before `url` was changed. Caddy keeps serving it, so that browsers can migrate to the new URL. */

@@ -224,3 +224,28 @@ test('a gateway and synod run refuse to start without the secret of a configured
   const results = await Promise.all(['gateway', 'run', 'doctor'].map(run));
   expect(results).toMatchObject([refusal, refusal, { stdout: expect.stringMatching(line) }]);
 });
+
+test('the doctor recommends a watchdog where a webhook pages, and a gateway then feeds a heartbeat that the doctor leaves alone', async () => {
+  const webhook = await new Receiver().start();
+  const { cluster, ann, originOf, ...chat } = await createChat({}, { webhook });
+  const doctor = async () => (await synod(['doctor', '--config', cluster.config])).stdout;
+  cluster.startAll();
+  await cluster.untilServing();
+  await chat.startGateway(1);
+  await chat.setPager('webhook', '+15550100');
+  await until('the test page', () => webhook.requests.length > 0);
+  await chat.press(JSON.parse(webhook.requests[0]?.body ?? '').data.ACKF, 1);
+  await chat.addWebhook();
+  expect(await doctor()).toContain('set watchdog.url');
+
+  // The chat's own heartbeat stands in for that of another Synod.
+  const added = await ann.invite({ type: 'add-webhook', nick: 'pulse', room: 'lobby', renew: false });
+  expect(await ann.post({ type: 'set-heartbeat', nick: 'pulse', seconds: 300 })).toMatchObject({ type: 'ack' });
+  const url = `${originOf(1)}/hooks/${path.basename((added as InvitedEvent).link ?? '')}`;
+  cluster.configure((config) => Object.assign(config, { watchdog: { url } }));
+  const lastBeat = async () => (await ann.query('alert-settings', { nick: 'pulse' }))?.[0]?.lastAt;
+  expect(await doctor()).toContain('the watchdog accepts connections');
+  expect(await lastBeat()).toBe(0);
+  await chat.startGateway(2);
+  await until('the heartbeat', async () => ((await lastBeat()) ?? 0) > 0);
+});

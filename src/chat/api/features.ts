@@ -37,6 +37,7 @@ import { timeline } from '../features/on-call/timeline';
 import { unreachable } from '../features/on-call/unreachable';
 import { urgent } from '../features/on-call/urgent';
 import { userGroups } from '../features/on-call/user-groups';
+import { watchdog } from '../features/on-call/watchdog';
 import { attempts } from '../features/outbox/attempts';
 import { webPush } from '../features/outbox/web-push';
 import { lookups } from '../features/profiles/lookups';
@@ -106,4 +107,5 @@ export const FEATURES = [
   pagers,
   timeline,
   gaps,
+  watchdog,
 ] as const;

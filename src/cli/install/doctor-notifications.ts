@@ -1,12 +1,13 @@
 /**
- * The checks of `synod doctor` for notifications: whether this host reaches the mail server and the pager
- * services, and which delivery problems the cluster has recorded.
+ * The checks of `synod doctor` for notifications: whether this host reaches the mail server, the pager
+ * services and the watchdog, and which delivery problems the cluster has recorded.
  */
 import { gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import type { ClusterConfig, PagerConfig } from '../../config/schema';
+import { watchdogClientOf } from '../../gateway/outbox/watchdog';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
 import { attempt } from '../../lib/attempt';
-import { settledWithin } from '../../lib/machine';
+import { settledWithin, thisMachine } from '../../lib/machine';
 import { ok, problem, type Verdict, warning } from '../../tools/monitor/findings';
 import { connectionTo, targetOf } from '../chat/target';
 import { belongsHere } from '../hosts/host-folders';
@@ -14,10 +15,14 @@ import { connectAsGateway, smtpOf } from '../run/gateway-cluster';
 import { pagerOf } from '../run/pagers';
 
 const TIMEOUT_MS = 5000;
+const NO_WATCHDOG = warning(
+  'webhooks page through this chat, but nobody would be told if all its hosts were down',
+  'set watchdog.url in cluster.json, as docs/how-to/monitor.md describes',
+);
 
 export async function checkNotifications(config: ClusterConfig): Promise<readonly Verdict[]> {
   const pagers = config.pagers.map((pager) => checkPager(config, pager));
-  return (await Promise.all([checkMailServer(config), ...pagers, checkChannels(config)])).flat();
+  return (await Promise.all([checkMailServer(config), ...pagers, checkWatchdog(config), checkChannels(config)])).flat();
 }
 
 async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[]> {
@@ -36,6 +41,18 @@ async function checkPager(config: ClusterConfig, pager: PagerConfig): Promise<Ve
   return cannotSend(config, `this host cannot page through ${setting}: ${why}`, advice);
 }
 
+/** Only opens a connection, because a request would tell the watchdog that the chat works. */
+async function checkWatchdog({ watchdog }: ClusterConfig): Promise<readonly Verdict[]> {
+  if (!watchdog) return [];
+  try {
+    await watchdogClientOf(watchdog.url, thisMachine).connect();
+    return [ok('the watchdog accepts connections from this host')];
+  } catch (error) {
+    const advice = 'check the watchdog, and the setting "watchdog" in cluster.json';
+    return [warning(`this host cannot request watchdog.url: ${(error as Error).message}`, advice)];
+  }
+}
+
 /** On a machine without a gateway, such as the admin's computer, an unreachable service is only a warning. */
 function cannotSend(config: ClusterConfig, text: string, advice: string): Verdict {
   const isHost = config.balancers.some(({ servers }) => belongsHere(config)(servers));
@@ -48,10 +65,14 @@ async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]>
   if (!config.access.gatewayKey || !secret) return [];
   const connection = connectionTo(targetOf({ config: config.file }));
   const session = new GatewaySession(connectAsGateway(connection, secret));
-  const query = session.get().query('channel-checkup', { hasMail: config.mail !== undefined });
-  const rows = await Promise.race([query, settledWithin(TIMEOUT_MS, query)]);
+  const queries = Promise.all([
+    session.get().query('channel-checkup', { hasMail: config.mail !== undefined }),
+    config.watchdog ? [] : session.get().query('standby-list', { known: '' }),
+  ]);
+  const [rows = [], lists = []] = (await Promise.race([queries, settledWithin(TIMEOUT_MS, queries)])) || [];
   session.close();
   await connection.transport.close();
   // If the servers do not answer, report nothing here. The doctor's other checks already report servers that are down or outdated.
-  return (rows || []).map(({ text, advice, isProblem }) => (isProblem ? problem : warning)(text, advice));
+  const found = rows.map(({ text, advice, isProblem }) => (isProblem ? problem : warning)(text, advice));
+  return lists.some(({ webhooks }) => webhooks.length > 0) ? [...found, NO_WATCHDOG] : found;
 }

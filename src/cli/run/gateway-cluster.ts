@@ -27,6 +27,7 @@ import { Multiplexer } from '../../gateway/multiplexer/multiplexer';
 import { AS_GATEWAY } from '../../gateway/multiplexer/upstream';
 import { PageLinks } from '../../gateway/outbox/page-links';
 import { OutboxSender } from '../../gateway/outbox/sender';
+import { Watchdog, watchdogClientOf } from '../../gateway/outbox/watchdog';
 import { Authenticator } from '../../gateway/sessions/authenticator';
 import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/sessions/cluster-connection';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
@@ -94,6 +95,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     session: () => pushes.session,
     urlOf: (link) => `${ownUrl()}${pageLinks.standbyPathOf(link)}`,
   });
+  const client = config?.watchdog && watchdogClientOf(config.watchdog.url, thisMachine);
+  const watchdog = client && new Watchdog({ ...sending, client, sender: pushes });
   const openPageLink = (token: string) => {
     const link = pageLinks.openStandby(token);
     return link ? () => standby.answer(link) : pageLinks.open(token);
@@ -152,6 +155,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     upstream,
     failed: upstream.keyRefused.promise.then(() => wrongKeyError(secret)),
     async close() {
+      watchdog?.close();
       await Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]);
       standby.close();
       gatewaySession.close();

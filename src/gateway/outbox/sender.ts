@@ -6,7 +6,7 @@
  *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ send ──▶ report the attempt to the log ──▶ poll …
  */
 
-import type { CommandOf } from '../../chat/api/commands';
+import type { Command, CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
 import {
@@ -103,6 +103,11 @@ export class OutboxSender {
 
   get vapid(): string {
     return this.options.vapid;
+  }
+
+  /** Submits a command, also before all servers are upgraded. @returns undefined while the sender has no session */
+  post(command: Command): ReturnType<ChatSession['post']> | undefined {
+    return this.connection?.session.post(command);
   }
 
   /** Closes the session, so that another gateway can take over as the sender at once. */

@@ -179,6 +179,7 @@ const COMMANDS = `
   mailed             .      .      .      .      .      .      .      .      .      .      .      .
   report-attempt     .      .      .      .      .      .      .      .      .      .      .      .
   offer-channel      .      .      .      .      .      .      .      .      .      .      .      .
+  check-paging       .      .      .      .      .      .      .      .      .      .      .      .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
   announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
@@ -646,6 +647,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'mailed', id: 1, result: 'accepted', problem: '', ended: [] },
     { type: 'report-attempt', channel: 'mail', id: 1, result: 'accepted', detail: '', sent: [], ended: [] },
     { type: 'offer-channel', channel: 'mail', problem: '' },
+    { type: 'check-paging' },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },

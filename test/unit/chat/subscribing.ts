@@ -41,6 +41,7 @@ export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
   fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),
   fc.record({ type: fc.constant('send-mail' as const), problem: fc.constantFrom('', 'down') }),
+  fc.constant<Command>({ type: 'check-paging' }),
   fc.record({
     type: fc.constant('offer-channel' as const),
     channel: fc.constantFrom(...CHANNEL_NAMES),

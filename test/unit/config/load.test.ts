@@ -229,7 +229,7 @@ describe('loading a configuration', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: $schema, cluster, servers, founders, generation, members, balancers, balancer, storage, backup, maxBackupAgeHours, scrubHours, keys, access, url, formerHost, certificates, gateway, people, signIn, mail, pagers, timeouts, limits',
+      'colour: unknown key, allowed: $schema, cluster, servers, founders, generation, members, balancers, balancer, storage, backup, maxBackupAgeHours, scrubHours, keys, access, url, formerHost, certificates, gateway, people, signIn, mail, pagers, watchdog, timeouts, limits',
     ],
     [
       'a list of admins',
@@ -428,6 +428,14 @@ test.each([...REMOVED_SETTINGS])('the removed setting %s is refused with the adv
     `${setting}: this setting no longer exists; ${remedy}`,
   ]);
 });
+
+test.each([{ url: 'hc-ping.com/hidden' }, 'https://hc-ping.com/hidden'])(
+  'the watchdog %j is refused in one line that does not show its URL',
+  (watchdog) => {
+    const lines = problems(written((config) => Object.assign(config, { watchdog })));
+    expect(lines).toEqual([expect.stringMatching(/^watchdog(.url)?: found "…", allowed: an /)]);
+  },
+);
 
 describe('the pagers', () => {
   const withPagers = (pagers: unknown) => written((config) => Object.assign(config, { pagers }));

@@ -116,6 +116,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
       'pushed-call',
       'report-attempt',
       'offer-channel',
+      'check-paging',
       'acknowledge-page',
     ].map((type) => [type, 'only gateways send it']),
   ),

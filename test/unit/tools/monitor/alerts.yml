@@ -12,7 +12,7 @@ tests:
       - alertname: SynodNoServerServes
         eval_time: 13m
         exp_alerts:
-          - exp_labels: { job: synod, severity: critical }
+          - exp_labels: { job: synod, severity: critical, deliver: outside-synod }
             exp_annotations: { summary: "No server of synod is serving, so nobody can post. Get a majority of the servers running again; synod doctor says what is missing." }
 
   - interval: 1m
@@ -25,7 +25,7 @@ tests:
       - alertname: SynodNoBalancerServes
         eval_time: 13m
         exp_alerts:
-          - exp_labels: { job: synod, severity: critical }
+          - exp_labels: { job: synod, severity: critical, deliver: outside-synod }
             exp_annotations: { summary: "No balancer of synod is serving, so nobody can connect. Start a balancer." }
 
   - interval: 1m
@@ -150,7 +150,7 @@ tests:
       - alertname: SynodPagesReachNobody
         eval_time: 16m
         exp_alerts:
-          - exp_labels: { job: synod, name: paging for webhook 7, severity: critical }
+          - exp_labels: { job: synod, name: paging for webhook 7, severity: critical, deliver: outside-synod }
             exp_annotations: { summary: "synod: paging for webhook 7 would wake nobody on call. synod status says why, and what to do." }
 
   - interval: 1m
@@ -162,7 +162,7 @@ tests:
       - alertname: SynodChannelFails
         eval_time: 16m
         exp_alerts:
-          - exp_labels: { job: synod, name: channel mail, severity: critical }
+          - exp_labels: { job: synod, name: channel mail, severity: critical, deliver: outside-synod }
             exp_annotations: { summary: "synod: channel mail fails, so pages may not arrive. synod status says why, and what to do." }
 
   - interval: 1m
@@ -175,7 +175,7 @@ tests:
       - alertname: SynodPageNotAccepted
         eval_time: 3m
         exp_alerts:
-          - exp_labels: { job: a, severity: critical }
+          - exp_labels: { job: a, severity: critical, deliver: outside-synod }
             exp_annotations: { summary: "a has been paging for over two minutes, and no service has accepted a page. Reach those on call in another way, and run synod status." }
 
   # The two servers of "b" together exceed the limit, but they count the same attempts.

@@ -1,0 +1,49 @@
+/**
+ * The command with which a gateway finds out whether it may request `watchdog.url` (ADR 104). It changes nothing: its
+ * acknowledgement proves that the cluster commits, and that its pages would reach somebody.
+ */
+
+import { feature, gatewayCommand, type Result } from '../../rules/feature';
+import { pagingRoomsOf, senderName, trustedGroupOf } from '../../rules/paging-rights';
+import { hasAccess } from '../../rules/visibility';
+import { AlertGroups } from '../../state/alerts';
+import type { Person } from '../../state/people';
+import type { Room } from '../../state/rooms';
+import { VERSION_0_6 } from '../../values/cluster';
+import { NOTICE_SENDER_NICK } from '../../values/names';
+import { refuse } from '../../values/refusals';
+import { channelHealth } from '../outbox/channel-health';
+import { channelOf } from '../outbox/contact-methods';
+import { confirmedMethodsOf } from '../outbox/pager-state';
+import { senderOf } from '../outbox/senders';
+import { pushHostOf } from '../outbox/statistics';
+import { isReached, levelsOf, recipientIn, workingContactMethods } from './coverage';
+
+const checkPaging = gatewayCommand('check-paging', {}, ({ state }): Result => {
+  if (senderOf(state, 'web-push') === '') return refuse('no-push-sender');
+  // The coverage trusts a gateway's own check of a service, but the channels' health also counts the failed attempts.
+  const failing = channelHealth(state).filter(({ level }) => level === 'problem');
+  const canBePaged = (person: Person) =>
+    workingContactMethods(state, person).some(
+      (one) => !failing.some(({ channel, host }) => channel === channelOf(one) && ['', pushHostOf(one)].includes(host)),
+    );
+  const admins = [...state.admins].filter((key) => hasAccess(state, key)).map((key) => state.people.get(key) as Person);
+  const reachesSomebodyIn = (room: Room, author: number) =>
+    levelsOf(state, trustedGroupOf(state, author), room, true)
+      .flatMap(({ recipients }) => recipients)
+      .concat(admins.map((one) => recipientIn(state, one, room, true)))
+      .some((one) => isReached(one) && canBePaged(one.person));
+
+  const authors = state.table(AlertGroups).rows();
+  for (const author of authors.map((one) => one.author).sort((a, b) => a - b)) {
+    const rooms = author > 0 && trustedGroupOf(state, author) ? pagingRoomsOf(state, author) : [];
+    if (!rooms.every((room) => reachesSomebodyIn(room, author)))
+      return refuse('pages-reach-nobody', senderName(state, author));
+  }
+  // Admins without any contact method have not asked for Synod's own pages, so they do not stop the watchdog.
+  const wantsOwnPages = admins.some(({ key }) => confirmedMethodsOf(state, key).length > 0);
+  const isCovered = admins.some(canBePaged) || pagingRoomsOf(state, 0).some((room) => reachesSomebodyIn(room, 0));
+  return wantsOwnPages && !isCovered ? refuse('pages-reach-nobody', NOTICE_SENDER_NICK) : undefined;
+});
+
+export const watchdog = feature({ commands: [{ ...checkPaging, since: VERSION_0_6 }] });

@@ -1,0 +1,62 @@
+/**
+ * Requests `watchdog.url` every minute while the cluster commits and can send pages (ADR 104). Every gateway does so by
+ * itself, so that the loss of one leaves no gap, and one that lacks the setting or the route causes no false alarm.
+ */
+
+import { MINUTE_MS } from '../../chat/values/limits';
+import type { Logger } from '../../lib/log';
+import type { Cancel, Machine } from '../../lib/machine';
+import { isSuccess, PagerClient } from '../channels/pager-client';
+import type { OutboxSender } from './sender';
+
+/** A first failure is retried soon, and not logged, because a gateway that has just started has not offered its channels yet. */
+const RETRY_MS = 3000;
+
+export interface WatchdogOptions {
+  readonly client: Pick<PagerClient, 'request' | 'describe'>;
+  readonly sender: Pick<OutboxSender, 'post'>;
+  readonly machine: Pick<Machine, 'clock' | 'timers'>;
+  readonly log: Logger;
+}
+
+export function watchdogClientOf(url: string, machine: WatchdogOptions['machine']): PagerClient {
+  return new PagerClient({ url, maxConnections: 1, readSecret: () => '', machine });
+}
+
+export class Watchdog {
+  private failures = 0;
+  private isClosed = false;
+  private cancel: Cancel = () => {};
+
+  constructor(private readonly options: WatchdogOptions) {
+    void this.run();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.cancel();
+  }
+
+  private async run(): Promise<void> {
+    const { machine, log } = this.options;
+    const problem = await this.attempt().catch(({ message }: Error) => message);
+    if (this.isClosed) return;
+    if (!problem && this.failures > 1) log.info('the watchdog is requested again');
+    this.failures = problem ? this.failures + 1 : 0;
+    if (this.failures === 2) log.warn(`watchdog.url gets no sign of life from this gateway: ${problem}`);
+    this.cancel = machine.timers.after(this.failures === 1 ? RETRY_MS : MINUTE_MS, () => void this.run());
+  }
+
+  /** Waits for as long as the cluster cannot commit. @returns why the watchdog has got no request; '' if it has */
+  private async attempt(): Promise<string> {
+    const { client, sender } = this.options;
+    const outcome = await sender.post({ type: 'check-paging' });
+    if (!outcome) return 'the servers refuse its session';
+    // Until all servers are upgraded, a placeholder is committed instead of the command, and only then is `upgrading` reported.
+    if (outcome.type === 'error' && outcome.code !== 'upgrading') return outcome.message;
+    // POST comes first, because Healthchecks can be set to ignore a GET, and still answers 200. Uptime Kuma 1 takes only GET.
+    const posted = await client.request({ method: 'POST' });
+    const answer = posted.status === 404 || posted.status === 405 ? await client.request({ method: 'GET' }) : posted;
+    return isSuccess(answer) ? '' : client.describe(posted);
+  }
+}

@@ -1,0 +1,82 @@
+/** Tests when and how a gateway requests the watchdog (ADR 104). */
+
+import { MINUTE_MS } from '../../../../src/chat/values/limits';
+import type { AckEvent, ErrorEvent } from '../../../../src/client/session/events';
+import type { Request } from '../../../../src/gateway/channels/pager-client';
+import { Watchdog, watchdogClientOf } from '../../../../src/gateway/outbox/watchdog';
+import { createLogger } from '../../../../src/lib/log';
+import { systemClock, systemTimers } from '../../../../src/lib/machine';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+const ACK = { type: 'ack' } as AckEvent;
+const refusal = (code: string) => ({ type: 'error', code, message: 'it is refused' }) as ErrorEvent;
+const pass = (minutes: number) => jest.advanceTimersByTimeAsync(minutes * MINUTE_MS);
+
+function gateway(outcome: AckEvent | ErrorEvent | Promise<AckEvent>, statusOf = (_method: string) => 200) {
+  const machine = { clock: systemClock, timers: systemTimers };
+  const client = watchdogClientOf('https://watchdog.example/hidden', machine);
+  const methods: string[] = [];
+  const lines: string[] = [];
+  jest.spyOn(client, 'request').mockImplementation(async ({ method }: Request) => {
+    methods.push(method);
+    return { status: statusOf(method), json: {} };
+  });
+  const post = jest.fn(async () => outcome);
+  const log = createLogger('', 'info', (line) => void lines.push(line));
+  return { watchdog: new Watchdog({ client, sender: { post }, machine, log }), post, methods, lines };
+}
+
+test('the watchdog is requested at once, and then every minute until the gateway closes', async () => {
+  const { watchdog, methods } = gateway(ACK);
+  await pass(0);
+  expect(methods).toEqual(['POST']);
+  await pass(2);
+  watchdog.close();
+  await pass(2);
+  expect(methods).toEqual(['POST', 'POST', 'POST']);
+});
+
+test('while the cluster cannot commit, one command waits, and the watchdog is requested only after its commit', async () => {
+  let commit = (_: AckEvent) => {};
+  const committed = new Promise<AckEvent>((resolve) => {
+    commit = resolve;
+  });
+  const { post, methods } = gateway(committed);
+  await pass(10);
+  expect([post.mock.calls.length, methods]).toEqual([1, []]);
+  commit(ACK);
+  await pass(0);
+  expect(methods).toEqual(['POST']);
+});
+
+test('while pages cannot be sent, the watchdog is not requested, and the reason is logged once', async () => {
+  const { methods, lines } = gateway(refusal('not-allowed'));
+  await pass(10);
+  expect([methods, lines]).toEqual([[], [expect.stringContaining('it is refused')]]);
+});
+
+test('a cluster that still has a server of 0.5.0 causes no false alarm', async () => {
+  const { methods } = gateway(refusal('upgrading'));
+  await pass(0);
+  expect(methods).toEqual(['POST']);
+});
+
+test.each([404, 405])('a watchdog that answers a POST with %i gets a GET', async (status) => {
+  const { methods, lines } = gateway(ACK, (method) => (method === 'GET' ? 200 : status));
+  await pass(1);
+  expect([methods, lines]).toEqual([['POST', 'GET', 'POST', 'GET'], []]);
+});
+
+test('a failing request is logged once, without the secret part of the URL, and so is the recovery', async () => {
+  let status = 500;
+  const { lines } = gateway(ACK, () => status);
+  await pass(10);
+  status = 200;
+  await pass(10);
+  expect(lines).toEqual([
+    expect.stringMatching(/: watchdog.example answers 500\s*$/),
+    expect.stringContaining('the watchdog is requested again'),
+  ]);
+});

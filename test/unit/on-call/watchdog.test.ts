@@ -1,0 +1,76 @@
+/** Tests when the servers let a gateway request the watchdog (ADR 104). */
+
+import { CHANNEL_NAMES } from '../../../src/chat/values/outbox';
+import { HOOK } from '../chat/monitor';
+import { CAROL, GATEWAY, setGroup, team } from '../chat/on-call';
+import { VAPID } from '../chat/subscribing';
+import { ALICE, BOB, code, type World } from '../chat/world';
+import { addPager, dueBy, offer, reportOf, sendBy } from './outbox';
+import { answerTo, fire, must, route } from './staffed';
+
+const check = (world: World) => answerTo(world, GATEWAY, { type: 'check-paging' });
+const nobodyFor = (sender: string) => expect.stringContaining(`the pages of ${sender} would reach nobody`);
+
+/** Creates a chat in which nobody has a contact method. Alice is its admin. */
+function quiet(): World {
+  const world = team();
+  world.open(GATEWAY, '', { visit: 'reading' });
+  must(world, GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
+  must(world, GATEWAY, ...CHANNEL_NAMES.filter((one) => one !== 'web-push').map((one) => offer(one)));
+  return world;
+}
+
+/** Adds the trusted webhook `monitor`, which pages these people. */
+function paging(world: World, ...nicks: readonly string[]): World {
+  must(world, ALICE, { type: 'join', room: 'ops' });
+  must(world, ALICE, { type: 'add-webhook', nick: 'monitor', room: 'ops', renew: false, code: code('monitor') });
+  world.open(HOOK, '', { code: code('monitor') });
+  must(world, ALICE, setGroup('oncall', ...nicks), route('oncall'));
+  return world;
+}
+
+test('a chat that pages nobody passes the check, once a gateway sends its notifications', () => {
+  const world = team();
+  world.open(GATEWAY, '', { visit: 'reading' });
+  expect(check(world)).toMatch(/^no gateway is running/);
+  expect(check(quiet())).toBe('ok');
+});
+
+test('the check fails while a trusted webhook reaches nobody, and an admin can stand in for its group', () => {
+  const world = paging(quiet(), 'bob');
+  expect(check(world)).toEqual(nobodyFor('monitor'));
+  expect(check(addPager(world, ALICE))).toBe('ok');
+});
+
+test('the check fails while no gateway can use the only channel of those on call', () => {
+  const world = paging(addPager(quiet(), BOB), 'bob');
+  must(world, GATEWAY, offer('mail', 'is down'));
+  expect(check(world)).toBe('ok');
+  must(world, GATEWAY, offer('ntfy', 'is down'));
+  expect(check(world)).toEqual(nobodyFor('monitor'));
+  must(world, GATEWAY, offer('ntfy'));
+  expect(check(world)).toBe('ok');
+});
+
+test("the check fails if a service refuses pages although it passes the gateway's own check", () => {
+  const world = paging(addPager(quiet(), BOB), 'bob');
+  fire(world, { key: 'database', severity: 'critical' });
+  sendBy(world, 'ntfy', 'unavailable');
+  must(world, GATEWAY, offer('ntfy'));
+  expect(check(world)).toEqual(nobodyFor('monitor'));
+});
+
+test("one member's rejected address does not fail the check", () => {
+  const world = paging(addPager(addPager(quiet(), BOB), CAROL, 'ntfy', 'other'), 'bob', 'carol');
+  fire(world, { key: 'database', severity: 'critical' });
+  const toCarol = dueBy(world, 'ntfy').filter(({ nick }) => nick === 'carol');
+  expect(toCarol).toHaveLength(1);
+  must(world, GATEWAY, ...toCarol.map((one) => reportOf(one, 'rejected')));
+  expect(check(world)).toBe('ok');
+});
+
+test("the check fails while the admins' only channel does, because Synod could not page them about it", () => {
+  const world = paging(addPager(addPager(quiet(), BOB), ALICE, 'pushover'), 'bob');
+  must(world, GATEWAY, offer('pushover', 'is down'));
+  expect(check(world)).toEqual(nobodyFor('_synod'));
+});
