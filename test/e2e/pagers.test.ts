@@ -234,7 +234,7 @@ test('the doctor recommends a watchdog where a webhook pages, and a gateway then
   await chat.startGateway(1);
   await chat.setPager('webhook', '+15550100');
   await until('the test page', () => webhook.requests.length > 0);
-  await chat.press(JSON.parse(webhook.requests[0]?.body ?? '').data.ACKF, 1);
+  await chat.press(JSON.parse(webhook.requests[0]?.body ?? '').acknowledgeUrl, 1);
   await chat.addWebhook();
   expect(await doctor()).toContain('set watchdog.url');
 

@@ -10,6 +10,7 @@ import { BIN } from '../support/harness/constants';
 import type { JsonClient } from '../support/harness/json-client';
 import { checkTranscripts, Load } from '../support/harness/load';
 import { installNextVersion } from '../support/harness/next-version';
+import { Receiver } from '../support/harness/pager-services';
 import { closeAll, closedLater, testWith } from '../support/harness/programs';
 import { openSession } from '../support/harness/session';
 import { until } from '../support/harness/until';
@@ -147,3 +148,17 @@ testWith(
     expect((await run('verify')).status).toBe(EXIT.ok);
   },
 );
+
+test('a gateway requests the watchdog although its servers run the previous release', async () => {
+  const cluster = await Cluster.create();
+  closedLater({ close: () => cluster.stop() });
+  cluster.bin = installRelease(cluster.folder).bin;
+  cluster.startAll();
+  await cluster.untilServing();
+  const watchdog = await new Receiver().start();
+  cluster.configure((config) => Object.assign(config, { watchdog: { url: `${watchdog.url}/ping?key=1` } }));
+  cluster.bin = BIN;
+  await cluster.startGateway();
+  await until('the request', () => watchdog.requests.length > 0);
+  expect(watchdog.requests[0]).toMatchObject({ method: 'POST', url: '/ping?key=1', body: '' });
+});
