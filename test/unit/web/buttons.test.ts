@@ -117,6 +117,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
       'report-attempt',
       'offer-channel',
       'check-paging',
+      'report-gap',
       'acknowledge-page',
     ].map((type) => [type, 'only gateways send it']),
   ),
