@@ -4,7 +4,7 @@
  */
 import { gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import type { ClusterConfig, PagerConfig } from '../../config/schema';
-import { watchdogClientOf } from '../../gateway/outbox/watchdog';
+import { WatchdogClient } from '../../gateway/channels/watchdog-client';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
 import { attempt } from '../../lib/attempt';
 import { settledWithin, thisMachine } from '../../lib/machine';
@@ -45,7 +45,7 @@ async function checkPager(config: ClusterConfig, pager: PagerConfig): Promise<Ve
 async function checkWatchdog({ watchdog }: ClusterConfig): Promise<readonly Verdict[]> {
   if (!watchdog) return [];
   try {
-    await watchdogClientOf(watchdog.url, thisMachine).connect();
+    await new WatchdogClient(watchdog.url, thisMachine).connect();
     return [ok('the watchdog accepts connections from this host')];
   } catch (error) {
     const advice = 'check the watchdog, and the setting "watchdog" in cluster.json';

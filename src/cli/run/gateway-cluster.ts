@@ -19,6 +19,7 @@ import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import type { ClusterConfig } from '../../config/schema';
 import { mailChannel } from '../../gateway/channels/mail/mail';
 import { Smtp } from '../../gateway/channels/mail/smtp';
+import { WatchdogClient } from '../../gateway/channels/watchdog-client';
 import { webMessage } from '../../gateway/channels/web-push/web-message';
 import { type Deliver, webPushChannel } from '../../gateway/channels/web-push/web-push';
 import { ircMessage } from '../../gateway/irc/push-message';
@@ -27,7 +28,7 @@ import { Multiplexer } from '../../gateway/multiplexer/multiplexer';
 import { AS_GATEWAY } from '../../gateway/multiplexer/upstream';
 import { PageLinks } from '../../gateway/outbox/page-links';
 import { OutboxSender } from '../../gateway/outbox/sender';
-import { Watchdog, watchdogClientOf } from '../../gateway/outbox/watchdog';
+import { Watchdog } from '../../gateway/outbox/watchdog';
 import { Authenticator } from '../../gateway/sessions/authenticator';
 import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/sessions/cluster-connection';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
@@ -95,8 +96,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     session: () => pushes.session,
     urlOf: (link) => `${ownUrl()}${pageLinks.standbyPathOf(link)}`,
   });
-  const client = config?.watchdog && watchdogClientOf(config.watchdog.url, thisMachine);
-  const watchdog = client && new Watchdog({ ...sending, client, sender: pushes });
+  const client = config?.watchdog && new WatchdogClient(config.watchdog.url, thisMachine);
+  const watchdog = client && new Watchdog({ ...sending, ping: () => client.ping(), sender: pushes });
   const openPageLink = (token: string) => {
     const link = pageLinks.openStandby(token);
     return link ? () => standby.answer(link) : pageLinks.open(token);

@@ -6,21 +6,17 @@
 import { MINUTE_MS } from '../../chat/values/limits';
 import type { Logger } from '../../lib/log';
 import type { Cancel, Machine } from '../../lib/machine';
-import { isSuccess, PagerClient } from '../channels/pager-client';
 import type { OutboxSender } from './sender';
 
 /** A first failure is retried soon, and not logged, because a gateway that has just started has not offered its channels yet. */
 const RETRY_MS = 3000;
 
 export interface WatchdogOptions {
-  readonly client: Pick<PagerClient, 'request' | 'describe'>;
+  /** Requests the URL. @throws with a message that may be shown */
+  readonly ping: () => Promise<void>;
   readonly sender: Pick<OutboxSender, 'post'>;
   readonly machine: Pick<Machine, 'clock' | 'timers'>;
   readonly log: Logger;
-}
-
-export function watchdogClientOf(url: string, machine: WatchdogOptions['machine']): PagerClient {
-  return new PagerClient({ url, maxConnections: 1, readSecret: () => '', machine });
 }
 
 export class Watchdog {
@@ -49,14 +45,12 @@ export class Watchdog {
 
   /** Waits for as long as the cluster cannot commit. @returns why the watchdog has got no request; '' if it has */
   private async attempt(): Promise<string> {
-    const { client, sender } = this.options;
+    const { ping, sender } = this.options;
     const outcome = await sender.post({ type: 'check-paging' });
     if (!outcome) return 'the servers refuse its session';
     // Until all servers are upgraded, a placeholder is committed instead of the command, and only then is `upgrading` reported.
     if (outcome.type === 'error' && outcome.code !== 'upgrading') return outcome.message;
-    // POST comes first, because Healthchecks can be set to ignore a GET, and still answers 200. Uptime Kuma 1 takes only GET.
-    const posted = await client.request({ method: 'POST' });
-    const answer = posted.status === 404 || posted.status === 405 ? await client.request({ method: 'GET' }) : posted;
-    return isSuccess(answer) ? '' : client.describe(posted);
+    await ping();
+    return '';
   }
 }

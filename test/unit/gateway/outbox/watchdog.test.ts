@@ -3,7 +3,8 @@
 import { MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { AckEvent, ErrorEvent } from '../../../../src/client/session/events';
 import type { Request } from '../../../../src/gateway/channels/pager-client';
-import { Watchdog, watchdogClientOf } from '../../../../src/gateway/outbox/watchdog';
+import { WatchdogClient } from '../../../../src/gateway/channels/watchdog-client';
+import { Watchdog } from '../../../../src/gateway/outbox/watchdog';
 import { createLogger } from '../../../../src/lib/log';
 import { systemClock, systemTimers } from '../../../../src/lib/machine';
 
@@ -16,7 +17,7 @@ const pass = (minutes: number) => jest.advanceTimersByTimeAsync(minutes * MINUTE
 
 function gateway(outcome: AckEvent | ErrorEvent | Promise<AckEvent>, statusOf = (_method: string) => 200) {
   const machine = { clock: systemClock, timers: systemTimers };
-  const client = watchdogClientOf('https://watchdog.example/hidden', machine);
+  const client = new WatchdogClient('https://watchdog.example/hidden', machine);
   const methods: string[] = [];
   const lines: string[] = [];
   jest.spyOn(client, 'request').mockImplementation(async ({ method }: Request) => {
@@ -25,7 +26,8 @@ function gateway(outcome: AckEvent | ErrorEvent | Promise<AckEvent>, statusOf = 
   });
   const post = jest.fn(async () => outcome);
   const log = createLogger('', 'info', (line) => void lines.push(line));
-  return { watchdog: new Watchdog({ client, sender: { post }, machine, log }), post, methods, lines };
+  const watchdog = new Watchdog({ ping: () => client.ping(), sender: { post }, machine, log });
+  return { watchdog, post, methods, lines };
 }
 
 test('the watchdog is requested at once, and then every minute until the gateway closes', async () => {
