@@ -28,8 +28,8 @@ const StandbyWebhook = record({
   levels: listOf(StandbyLevel),
   /** False if its pages go to admins who are not in its private room. */
   mayShowTitles: flag,
-  /** The alerts that page only if they get more severe, or after the end of their snooze. */
-  owned: listOf(record({ key: text, severity: Severity, until: optional(count) })),
+  /** The alerts that page only if they get more severe, or after the end of their snooze or acknowledgement. */
+  owned: listOf(record({ key: text, severity: Severity, until: count })),
 });
 export type StandbyWebhook = Of<typeof StandbyWebhook>;
 
@@ -51,11 +51,16 @@ export type StandbyList = ValuesOf<typeof STANDBY_LIST>;
 export const MAX_GAP_ALERTS = 20;
 export const MAX_GAP_TITLE_UNITS = 120;
 
-/** `isUnanswered`: it would have paged, still fires, and nobody has acknowledged a page about it. */
+/**
+ * `at` is when it began or ended. `isAnswered`: somebody has acknowledged a page about it. `isUnanswered`: it would have paged,
+ * still fires, and nobody has.
+ */
 export const GapAlert = record({
   key: textTo(MAX_ALERT_KEY_UNITS),
   title: textTo(MAX_GAP_TITLE_UNITS),
   isFiring: flag,
+  at: count,
+  isAnswered: flag,
   isUnanswered: flag,
 });
 export type GapAlert = Of<typeof GapAlert>;

@@ -70,7 +70,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
     const isUrgent = message.kind === 'urgent';
     return confirmation(request, caller, text, ack, isUrgent ? await pagedHeader(caller, ack.position) : {});
   }
-  await caller.until('writable', request);
+  if (caller.stateForParsing === 'valid') await caller.until('writable', request);
   const stored: CommandOf<'share'>[] = [];
   try {
     const commands = await storeFiles(request, caller, text, files, stored);

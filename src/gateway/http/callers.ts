@@ -364,7 +364,8 @@ export class Caller {
       );
     let isStored = false;
     try {
-      await this.until('writable', request);
+      // Other requests have waited before they were parsed, and must not get a second timeout.
+      if (webhook) await this.until('writable', request);
       const result = await post();
       isStored = true;
       return result;

@@ -66,6 +66,18 @@ export class Deliveries {
     });
   }
 
+  /** Takes note of a page that this gateway may have sent before it was restarted, so that it can be withdrawn. */
+  adopt(person: StandbyPerson, method: StandbyMethod): void {
+    const notification = this.notificationOf('page', person, method, {
+      title: '',
+      text: '',
+      links: [],
+      url: '',
+      acknowledgeUrl: '',
+    });
+    this.lineOf(method).page = { notification, onAnswer() {}, askAtMs: 0 };
+  }
+
   /** Stops a contact method's page. A pager is told, because its service may repeat the page by itself. */
   withdraw(id: number): void {
     const line = this.lines.get(id);

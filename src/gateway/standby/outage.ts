@@ -3,7 +3,7 @@
  * monitors have reported and who has answered, and says whom to ring now.
  */
 
-import { type AlertReport, isAtLeast, MAX_ALERTS, OVERFLOW_KEY } from '../../chat/values/alerts';
+import { type AlertReport, isAtLeast, MAX_ALERTS, OVERFLOW_KEY, type Severity } from '../../chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import {
   type GapReport,
@@ -19,6 +19,8 @@ import { getOrInsert } from '../../lib/multimap';
 export const REPEAT_MS = 30 * MINUTE_MS;
 /** How long a webhook's new alerts wait after it has rung a person this many times. A quiet hour starts the count again. */
 const WAITS_MS = [0, 0, 0, 5 * MINUTE_MS, 15 * MINUTE_MS, REPEAT_MS];
+/** An alert that returns within this time keeps its acknowledgement, as it does in the chat. */
+const RETURN_MS = 30 * MINUTE_MS;
 /** In place of a webhook's numeric ID, this stands for the outage itself. */
 const OUTAGE = 0;
 
@@ -28,6 +30,9 @@ export interface RefusedAlert {
   readonly key: string;
   title: string;
   isFiring: boolean;
+  /** When it last began or ended, in milliseconds since the epoch, and the severity with which it last began to page. */
+  changedAt: number;
+  severity: Severity;
   /** The outage's revision at which it began to page; 0 if it would not have paged. */
   revision: number;
   isAnswered: boolean;
@@ -43,6 +48,8 @@ export interface OutageRecord {
   /** Whether no host has been ready for long enough to page. */
   isLasting: boolean;
   isAnswered: boolean;
+  /** The revision at the last all-clear. The links of earlier pages do not answer a renewed outage. */
+  calmRevision: number;
   /** Counts the alerts that have begun to page. A page and its link cover those up to the revision that it was sent with. */
   revision: number;
   /** The people who have been rung, and not yet told that the chat is back. */
@@ -81,7 +88,16 @@ export class Outage {
   }
 
   static begin(since: number): Outage {
-    return new Outage({ since, isLasting: false, isAnswered: false, revision: 0, paged: [], alerts: [], requests: 0 });
+    return new Outage({
+      since,
+      isLasting: false,
+      isAnswered: false,
+      calmRevision: 0,
+      revision: 0,
+      paged: [],
+      alerts: [],
+      requests: 0,
+    });
   }
 
   get isWorthReporting(): boolean {
@@ -89,13 +105,21 @@ export class Outage {
     return isLasting || alerts.length > 0 || requests > 0;
   }
 
+  /** Whether somebody was rung, and an alert that no server has seen still waits for an answer. */
+  get isRingingForAlerts(): boolean {
+    return this.record.paged.length > 0 && this.record.alerts.some(isUnanswered);
+  }
+
+  /** Whether this process has rung a person. */
+  hasRung(person: number): boolean {
+    return this.told.has(person);
+  }
+
   /** Records what a monitor has reported. @returns the alerts that the reports have changed or repeated */
   add(webhook: StandbyWebhook, reports: readonly AlertReport[], wallMs: number): readonly RefusedAlert[] {
     const { author, threshold, snoozedUntil } = webhook;
     const known = this.alertsOf(author);
-    const owned = new Map(
-      webhook.owned.filter(({ until = wallMs }) => wallMs <= until).map((one) => [one.key, one.severity]),
-    );
+    const owned = new Map(webhook.owned.filter(({ until }) => wallMs <= until).map((one) => [one.key, one.severity]));
     return reports.flatMap(({ alerts: events, card }) =>
       events.flatMap(({ key: reported, state, severity, label }) => {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
@@ -103,13 +127,21 @@ export class Outage {
         const key = fits ? reported : OVERFLOW_KEY;
         const alert = known.get(key) ?? this.newAlert(author, key);
         const title = fits ? titleOf(card?.title ?? card?.text ?? '', label) : 'further alerts';
-        const ownedAt = owned.get(reported);
+        const isFiring = state === 'firing';
+        const isBack = isFiring && !alert.isFiring && alert.changedAt > 0;
+        const isNewOutage = isBack && wallMs - alert.changedAt >= RETURN_MS;
+        const ownedAt = isNewOutage ? undefined : owned.get(reported);
         const isOwned = ownedAt !== undefined && isAtLeast(ownedAt, severity);
-        const wouldPage = state === 'firing' && isAtLeast(severity, threshold) && wallMs >= snoozedUntil && !isOwned;
+        const wouldPage = isFiring && isAtLeast(severity, threshold) && wallMs >= snoozedUntil && !isOwned;
         // An alert pages once, however often it is repeated. The one that stands for further alerts cannot tell them apart.
-        const isNew = alert.revision === 0 || (alert.isAnswered ? !fits : !alert.isFiring);
-        if (wouldPage && isNew) Object.assign(alert, { revision: ++this.record.revision, isAnswered: false });
-        return Object.assign(alert, { title: title || alert.title, isFiring: state === 'firing', isStored: false });
+        const isNews =
+          alert.revision === 0 ||
+          !isAtLeast(alert.severity, severity) ||
+          (alert.isAnswered ? isNewOutage || !fits : isBack);
+        if (wouldPage && isNews)
+          Object.assign(alert, { revision: ++this.record.revision, severity, isAnswered: false });
+        if (isFiring !== alert.isFiring || alert.changedAt === 0) alert.changedAt = Math.round(wallMs);
+        return Object.assign(alert, { title: title || alert.title, isFiring, isStored: false });
       }),
     );
   }
@@ -138,7 +170,7 @@ export class Outage {
 
   /** Takes a person's answer to a page: it covers the outage, and the alerts that were theirs up to that page's revision. */
   answer(list: StandbyList, isStale: boolean, person: number, revision: number): void {
-    this.record.isAnswered = true;
+    this.record.isAnswered ||= revision >= this.record.calmRevision;
     for (const webhook of list.webhooks) {
       if (!levelsFor(list, isStale, webhook.levels).some(({ people }) => people.includes(person))) continue;
       for (const alert of this.alertsOf(webhook.author).values())
@@ -148,6 +180,8 @@ export class Outage {
 
   /** Ends the paging, because a majority serves again. @returns the people who must be told of that */
   calm(): readonly number[] {
+    if (this.record.paged.length > 0)
+      Object.assign(this.record, { isAnswered: false, calmRevision: ++this.record.revision });
     this.told.clear();
     this.waitingSinceMs.clear();
     return this.record.paged.splice(0);
@@ -164,6 +198,8 @@ export class Outage {
         key: one.key,
         title: one.title,
         isFiring: one.isFiring,
+        at: one.changedAt,
+        isAnswered: one.isAnswered,
         isUnanswered: isUnanswered(one),
       }));
       const hasMoreUnanswered = alerts[MAX_GAP_ALERTS]?.isUnanswered ?? false;
@@ -206,6 +242,8 @@ export class Outage {
       key,
       title: '',
       isFiring: false,
+      changedAt: 0,
+      severity: 'info' as const,
       revision: 0,
       isAnswered: false,
       wasRefused: false,

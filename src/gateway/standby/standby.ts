@@ -79,6 +79,8 @@ export class Standby {
     this.outage = outage && new Outage(outage);
     this.last = { servingMs: nowMs, failingMs: nowMs, readyMs: nowMs };
     this.deliveries = new Deliveries(options);
+    for (const person of list?.people.filter((one) => outage?.paged.includes(one.person)) ?? [])
+      for (const method of person.methods) this.deliveries.adopt(person, method);
     this.stopTicks = options.machine.timers.every(TICK_MS, () => this.tick());
   }
 
@@ -129,6 +131,8 @@ export class Standby {
     const { outage, list } = this;
     if (!list || outage?.record.since !== since) return false;
     outage.answer(list, this.isStale, person, revision);
+    // Nothing else would end a page that was sent before this process started.
+    if (!outage.hasRung(person)) this.withdraw(list, [person]);
     this.saved.isOutdated = true;
     this.tick();
     return true;
@@ -185,6 +189,8 @@ export class Standby {
     this.probeAtMs = askedMs + PROBE_MS;
     // This host's own answer does not count, because a majority that lasts only a moment must not restart the wait.
     if (!isReady || this.last.servingMs >= askedMs || this.options.isServing()) return;
+    // The majority has never seen the alerts that this host has refused, so their page stays until it is answered.
+    if (this.outage?.isRingingForAlerts) return;
     this.last.readyMs = askedMs;
     this.giveAllClear();
   }
@@ -207,7 +213,11 @@ export class Standby {
     this.saved.isOutdated ||= !outage.record.isLasting || rings.length > 0;
     outage.record.isLasting = true;
     for (const ring of rings) this.ring(outage.record, list, ring);
-    for (const { methods } of list.people.filter(({ person }) => over.includes(person)))
+    this.withdraw(list, over);
+  }
+
+  private withdraw(list: StandbyList, people: readonly number[]): void {
+    for (const { methods } of list.people.filter(({ person }) => people.includes(person)))
       for (const { id } of methods) this.deliveries.withdraw(id);
   }
 

@@ -41,7 +41,8 @@ export function wordPage(
   const advice = 'Acknowledge to stop the repetitions from this host.';
   const names = alerts.slice(0, MAX_NAMED).map(({ author, title }) => {
     const webhook = list.webhooks.find((one) => one.author === author);
-    return withTitles && webhook?.mayShowTitles && title ? sanitizeLine(title) : `an alert of ${webhook?.nick}`;
+    const isForThem = webhook?.mayShowTitles && webhook.levels.some(({ people }) => people.includes(person.person));
+    return withTitles && isForThem && title ? sanitizeLine(title) : `an alert of ${webhook?.nick}`;
   });
   if (names.length === 0)
     return {
@@ -70,6 +71,6 @@ export function wordAllClear({ host, since }: Origin, person: StandbyPerson, now
   const span = `from ${formatTime(since, person)} to ${formatTime(now, person)}`;
   return {
     title: 'The chat is back',
-    text: `${host} reached no majority ${span}. The chat lists the alerts that were refused meanwhile.`,
+    text: `${host} reached no majority ${span}. The chat will list the alerts that were refused meanwhile.`,
   };
 }

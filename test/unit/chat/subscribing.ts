@@ -67,9 +67,19 @@ export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
     type: fc.constant('report-gap' as const),
     host: fc.constantFrom('a', 'b'),
     ...{ author: fc.nat(8), from: fc.nat(9), to: fc.nat(9), total: fc.nat(2), hasMoreUnanswered: fc.boolean() },
-    refused: fc.array(fc.record({ key: name, title: name, isFiring: fc.boolean(), isUnanswered: fc.boolean() }), {
-      maxLength: 2,
-    }),
+    refused: fc.array(
+      fc.record({
+        key: name,
+        title: name,
+        isFiring: fc.boolean(),
+        at: fc.nat(9),
+        isAnswered: fc.boolean(),
+        isUnanswered: fc.boolean(),
+      }),
+      {
+        maxLength: 2,
+      },
+    ),
   }),
   fc.constant<Command>({ type: 'mail-code', id: 0, hash: hashOfCode('mailed') }),
   fc.record({

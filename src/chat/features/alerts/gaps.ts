@@ -53,10 +53,14 @@ const reportGap = gatewayCommand('report-gap', { host: HostName, ...GAP_REPORT }
   const isPosted = stored && stored.postAt === undefined && from <= stored.to && stored.from <= to;
   if (isPosted || (author > 0 && !state.personNumbered(author))) return;
   const before = stored?.postAt === undefined ? undefined : stored;
-  // An alert that one gateway has had answered needs no page because another has not.
+  // The latest report about an alert counts. One that was answered at one gateway needs no page because of another.
   const merged = new Map(before?.refused.map((one) => [one.key, one]));
-  for (const one of report.refused)
-    merged.set(one.key, { ...one, isUnanswered: one.isUnanswered && merged.get(one.key)?.isUnanswered !== false });
+  for (const one of report.refused) {
+    const other = merged.get(one.key) ?? one;
+    const latest = other.at > one.at ? other : one;
+    const isAnswered = [one, other].some((each) => each.isAnswered && each.isFiring);
+    merged.set(one.key, { ...latest, isAnswered, isUnanswered: latest.isUnanswered && !isAnswered });
+  }
   const alerts = [...merged.values()].sort((a, b) => Number(b.isUnanswered) - Number(a.isUnanswered));
   gaps.put({
     author,
@@ -82,9 +86,10 @@ function isDue(state: ChatState, { monotonicTime }: Now): boolean {
 }
 
 /** Whether a monitor has sent an alert again, and the chat has taken it, since the gap in which it was refused. */
-function hasArrived(state: ChatState, { author, from }: Gap, room: Room, { key, isFiring }: GapAlert): boolean {
+function hasArrived(state: ChatState, { author, from }: Gap, room: Room, { key, isFiring, at }: GapAlert): boolean {
   const alert = state.table(Alerts).get(alertKey(author, room.key, key));
-  return alert !== undefined && alert.lastAt >= from && (isFiring || alert.state !== 'firing');
+  if (alert?.state === 'firing') return isFiring && alert.lastAt >= from;
+  return alert !== undefined && alert.lastAt >= at;
 }
 
 /** Lists a webhook's refused alerts. The titles are in code spans, because they are a monitor's text and not Markdown. */

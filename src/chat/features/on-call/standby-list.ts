@@ -12,7 +12,7 @@ import type { ChatState } from '../../state/state';
 import { UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
-import { MAX_PAGED } from '../../values/limits';
+import { MAX_PAGED, MINUTE_MS } from '../../values/limits';
 import { STANDBY_LIST, type StandbyLevel, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
 import { channelOf, isPushForm } from '../outbox/contact-methods';
 import { MailService, MailSettings } from '../outbox/mail-state';
@@ -61,13 +61,14 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
     const { key, nick } = state.personNumbered(author) as Person;
     const { room, levels, isCovered } = routeOf(state, author);
     if (!room) return [];
+    const expiryMs = state.table(PagingSettings).of(String(author)).expiryMinutes * MINUTE_MS;
     const standIns = isCovered ? [] : admins;
     const owned = state
       .table(TrackedAlerts)
       .find('author', author)
       .flatMap(({ key, owner, isFiring }) =>
         owner && isFiring
-          ? { key, severity: owner.severity, until: owner.snoozedUntil && toWallTime(state, owner.snoozedUntil) }
+          ? { key, severity: owner.severity, until: toWallTime(state, owner.snoozedUntil ?? owner.at + expiryMs) }
           : [],
       );
     return {
@@ -108,11 +109,10 @@ export const standbyList = query('standby-list', {
     );
     const reachable = (people: readonly Person[]) =>
       people.map((one) => personOf(state, one)).filter(({ methods }) => methods.length > 0);
+    const kept = reachable(onCall).slice(0, MAX_PEOPLE);
+    const otherAdmins = admins.filter(({ number }) => !kept.some(({ person }) => person === number));
     const list = {
-      people: [
-        ...reachable(onCall).slice(0, MAX_PEOPLE),
-        ...reachable(admins.filter((one) => !onCall.includes(one))).slice(0, MAX_PAGED),
-      ],
+      people: [...kept, ...reachable(otherAdmins).slice(0, MAX_PAGED)],
       admins: admins.map(({ number }) => number),
       ...{ webhooks, ownLevels, ownSnoozedUntil: snoozedUntil(state, 0) },
       withTexts: state.table(MailService).of().withTexts,

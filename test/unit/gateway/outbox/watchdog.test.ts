@@ -22,7 +22,7 @@ function gateway(outcome: AckEvent | ErrorEvent | Promise<AckEvent>, statusOf = 
   const lines: string[] = [];
   jest.spyOn(client, 'request').mockImplementation(async ({ method }: Request) => {
     methods.push(method);
-    return { status: statusOf(method), json: {} };
+    return { status: statusOf(method), json: {}, isHtml: false };
   });
   const post = jest.fn(async () => outcome);
   const log = createLogger('', 'info', (line) => void lines.push(line));

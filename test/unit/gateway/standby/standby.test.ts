@@ -421,3 +421,96 @@ test('the file loses a person who was removed, and has no secret and no hash of 
   await pass(2000);
   expect(JSON.stringify(host.file)).not.toMatch(new RegExp(`"bob"|${hashOfCode('monitor')}`));
 });
+
+describe('an acknowledged alert', () => {
+  async function acknowledged(): Promise<Host> {
+    const world = onCall();
+    must(world, ALICE, { type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity: 'error' });
+    const host = await Host.inOutage(world);
+    await host.refuse('database', { severity: 'error' });
+    host.press();
+    await pass(1000);
+    host.taken();
+    return host;
+  }
+
+  test('pages again if it gets more severe', async () => {
+    const host = await acknowledged();
+    await host.refuse('database');
+    expect(host.taken()).toEqual(['page to bob: Not stored: database']);
+  });
+
+  test.each([
+    [10, []],
+    [40, ['page to bob: Not stored: database']],
+  ])('that is resolved and fires %d minutes later sends %j', async (minutes, sent) => {
+    const host = await acknowledged();
+    await host.refuse('database', { state: 'resolved' });
+    await pass(minutes * MINUTE_MS);
+    await host.refuse('database', { severity: 'error' });
+    expect(host.taken()).toEqual(sent);
+  });
+});
+
+test('an alert whose acknowledgement in the chat expires during the outage pages at its next report', async () => {
+  const world = onCall();
+  fire(world, { key: 'owned', severity: 'critical' });
+  must(world, BOB, { type: 'acknowledge', room: 'ops', index: 1 });
+  const host = await Host.inOutage(world);
+  host.press();
+  await pass(4 * HOUR_MS);
+  host.taken();
+  await host.refuse('owned');
+  expect(host.taken()).toEqual(['page to bob: Not stored: owned']);
+});
+
+test('a host that stays cut off pages again when the others fail a second time, and the old link does not stop that', async () => {
+  const host = await Host.inOutage();
+  host.press();
+  host.isOtherReady = true;
+  await pass(MINUTE_MS);
+  host.isOtherReady = false;
+  host.taken();
+  await pass(DELAY_MS + 5000);
+  host.press(0);
+  await pass(1000);
+  expect(host.taken()).toEqual([DOWN]);
+});
+
+test('the page for a refused alert is not withdrawn when another host is ready, which has never seen that alert', async () => {
+  const host = await Host.inOutage();
+  await host.refuse('database');
+  host.taken();
+  host.isOtherReady = true;
+  await pass(MINUTE_MS);
+  expect(host.taken()).toEqual([]);
+  host.press();
+  await pass(MINUTE_MS);
+  expect(host.taken()).toEqual(['dismissal to bob', 'all-clear to bob: The chat is back']);
+});
+
+test('the link of a page that was sent before a restart still ends its ringing', async () => {
+  const host = await Host.inOutage();
+  await pass(5000);
+  host.restart();
+  host.taken();
+  host.press();
+  await pass(1000);
+  expect(host.taken()).toEqual(['dismissal to bob']);
+});
+
+test('an alert that fires after it was resolved at another host pages afterwards, also if the majority has stored that end', async () => {
+  const world = onCall();
+  const [first, second] = ['a', 'b'].map((name) => new Host(world, name)) as [Host, Host];
+  await pass(5000);
+  first.isServing = second.isServing = false;
+  await pass(5000);
+  await first.refuse('database', { state: 'resolved' });
+  world.timeMs = jest.now();
+  for (const state of ['firing', 'resolved'] as const) fire(world, { key: 'database', severity: 'warning', state });
+  await pass(MINUTE_MS);
+  await second.refuse('database');
+  first.isServing = true;
+  await pass(5000);
+  expect(pages(world, await second.recover())).toEqual(['bob']);
+});
