@@ -6,6 +6,7 @@
 import { type Batch, type Command, unbatched } from '../../../src/chat/api/commands';
 import { Contacts } from '../../../src/chat/features/outbox/contact-methods';
 import type { ChatMachine } from '../../../src/chat/machine';
+import type { Severity } from '../../../src/chat/values/alerts';
 import type { ChatEvent, Outcome } from '../../../src/chat/values/events';
 import type { Random } from '../../../src/lib/prng';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
@@ -31,7 +32,7 @@ export const ADD_MONITOR: readonly Command[] = [
   { type: 'set-alert-group', nick: MONITOR.nick, group: 'oncall', severity: 'error' },
 ];
 
-export function reportOf(key: string, state: 'firing' | 'resolved', severity: 'error' | 'critical'): Command {
+export function reportOf(key: string, state: 'firing' | 'resolved', severity: Severity): Command {
   const title = ALERTS[key as keyof typeof ALERTS] ?? key;
   const alerts = [{ key, state, severity, label: key }];
   return { type: 'alert', room: ALERTS_ROOM, alerts, card: { title }, cardKey: title, urgent: false };

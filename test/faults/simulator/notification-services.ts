@@ -1,5 +1,5 @@
 /**
- * The services behind the outbox's channels, as the gateways of the scenario in pagers.ts see them. A service can fail, hang, answer slowly,
+ * The services behind the outbox's channels, as the gateways of the scenarios see them. A service can fail, hang, answer slowly,
  * limit the rate or refuse some gateways. Pushover also rings until a page is cancelled or acknowledged in its app, and gives receipts.
  */
 
@@ -112,11 +112,11 @@ export class NotificationService {
   }
 
   private deliver(attempt: Attempt): void {
-    const { pageId, page } = attempt.notification;
+    const { pageId, page, kind } = attempt.notification;
     this.takenMs = this.cluster.nowMs;
     // Pushover's channel cancels the earlier messages of a page with each request.
     this.ringing.delete(pageId);
-    if (this.name === 'pushover' && page) {
+    if (this.name === 'pushover' && page && kind !== 'all-clear') {
       this.receipts += 1;
       attempt.receipt = `receipt${this.receipts}`;
       this.ringing.set(pageId, attempt);

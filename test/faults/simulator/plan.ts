@@ -79,6 +79,7 @@ export const CONDITIONS = [
   'urgent',
   'alerts',
   'pagers',
+  'outages',
   ...ROT,
 ] as const;
 
@@ -152,6 +153,8 @@ export interface Plan {
   readonly hasAlerts: boolean;
   /** Whether they also hit a cluster that sends pages through all channels, whose services fail (pagers.ts). */
   readonly hasPagers: boolean;
+  /** Whether they also hit a cluster that then loses its majority for long, so that its gateways page by themselves (outages.ts). */
+  readonly hasOutages: boolean;
 }
 
 export interface PlanOptions {
@@ -194,6 +197,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   urgent: 0.1,
   alerts: 0.08,
   pagers: 0.04,
+  outages: 0.04,
   'rotten-journal': 0.2,
   'rotten-snapshot': 0.1,
   'lost-directory': 0.08,
@@ -213,6 +217,7 @@ const OWN_STREAMS: Partial<Record<Condition, number>> = {
   urgent: 96,
   alerts: 98,
   pagers: 114,
+  outages: 116,
   'reorder-often': 113,
 };
 
@@ -282,6 +287,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     hasUrgent: wanted.has('urgent'),
     hasAlerts: wanted.has('alerts'),
     hasPagers: wanted.has('pagers'),
+    hasOutages: wanted.has('outages'),
     lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
     rot: wanted.has('memory') ? [] : ROT.filter((one) => wanted.has(one) && (one !== 'lost-chunk' || !hasSecondLog)),
   };

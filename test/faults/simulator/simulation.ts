@@ -14,6 +14,7 @@ import type { Member } from './member';
 import { Monitors } from './monitors';
 import { OnCall } from './on-call';
 import { Operator } from './operator';
+import { Outages } from './outages';
 import { Pagers } from './pagers';
 import { type FaultKind, type Lasting, type Plan, type Rot, streamOf } from './plan';
 import type { RarePath } from './rare-paths';
@@ -67,6 +68,7 @@ const SCENARIOS = {
   urgent: { Team: OnCall, condition: 'hasUrgent', plan: { gateways: 2 } },
   alerts: { Team: Monitors, condition: 'hasAlerts', plan: { gateways: 0 } },
   pagers: { Team: Pagers, condition: 'hasPagers', plan: { gateways: 3, storage: 'disk' } },
+  outages: { Team: Outages, condition: 'hasOutages', plan: { storage: 'disk', changesMembers: false } },
 } as const;
 type Scenario = keyof typeof SCENARIOS;
 
@@ -85,7 +87,10 @@ export async function simulate(plan: Plan, keepsTrace = false): Promise<RunResul
 
 /** Runs only one of the scenarios, with the faults of the plan. */
 export function simulateScenario(plan: Plan, scenario: Scenario, trace = new Trace(false)): Promise<RunResult> {
-  return new Run({ ...plan, clients: 1, balancers: 2, ...SCENARIOS[scenario].plan }, trace).perform(scenario);
+  // The scenario of the outages has whole hosts, each with a server, a balancer and a gateway.
+  const hosts = Math.min(plan.servers, 3);
+  const size = scenario === 'outages' ? { servers: hosts, balancers: hosts, gateways: hosts } : { balancers: 2 };
+  return new Run({ ...plan, clients: 1, ...size, ...SCENARIOS[scenario].plan }, trace).perform(scenario);
 }
 
 class Run {
@@ -113,6 +118,8 @@ class Run {
     try {
       // The scenario of the pagers begins before the upgrade that has added them.
       if (scenario === 'pagers') for (const slot of cluster.servers) slot.version = VERSION_0_5;
+      // The scenario of the outages lasts for minutes, in which a busy scrubber would cause most of the events.
+      if (scenario === 'outages') cluster.config = { ...cluster.config, scrubHours: 1 };
       cluster.start();
       await (scenario === 'all'
         ? this.all()
