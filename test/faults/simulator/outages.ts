@@ -254,7 +254,8 @@ export class Outages {
     cluster.conditions.heal();
     for (const host of hosts) host.start();
     const isWhole = () => cluster.servers.every(({ hasLostData }) => !hasLostData) && isEqual();
-    await this.expect('the recovery', RECOVERED_MS, () => hosts.every(({ isReady }) => isReady) && isWhole());
+    await this.expect('the recovery of the servers', RECOVERED_MS, isWhole);
+    await this.expect('the recovery of the gateways', RECOVERED_MS, () => hosts.every(({ isReady }) => isReady));
     await this.wait(ON_TIME_MS);
   }
 
