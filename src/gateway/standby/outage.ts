@@ -109,6 +109,8 @@ export class Outage {
         // An alert pages once, however often it is repeated. The one that stands for further alerts cannot tell them apart.
         const isNew = alert.revision === 0 || (alert.isAnswered ? !fits : !alert.isFiring);
         if (wouldPage && isNew) Object.assign(alert, { revision: ++this.record.revision, isAnswered: false });
+        // An alert that has resolved, and returns below the threshold or in a maintenance window, must not resume its page.
+        else if (isNew && !alert.isAnswered && state === 'firing') alert.revision = 0;
         return Object.assign(alert, { title: title || alert.title, isFiring: state === 'firing', isStored: false });
       }),
     );
