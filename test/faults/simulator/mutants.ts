@@ -591,7 +591,27 @@ export const mutants: readonly Mutant[] = [
     from: 'this.senderWatch.tick(this.nowMs());',
     to: '',
   }),
+  mutant('a-gateway-pages-after-one-minute', {
+    path: 'src/gateway/standby/standby.ts',
+    from: 'this.last.readyMs >= delayMs',
+    to: 'this.last.readyMs >= delayMs / 2',
+  }),
+  mutant('a-standby-page-is-not-repeated', {
+    path: 'src/gateway/standby/outage.ts',
+    from: 'told.isOpen ? now.monotonicMs - told.lastMs >= REPEAT_MS : isOfOutage',
+    to: '!told.isOpen && isOfOutage',
+  }),
+  mutant('a-refused-alert-never-pages', {
+    path: 'src/chat/features/alerts/gaps.ts',
+    from: 'for (const gap of own) pageForUnanswered(application, gap, room);',
+    to: '',
+  }),
   // These mutants are real bugs that the simulator found.
+  mutant('a-thawed-gateway-pages-at-once', {
+    path: 'src/gateway/standby/standby.ts',
+    from: 'if (hasThawed) this.last',
+    to: 'if (hasThawed && delayMs < 0) this.last',
+  }),
   mutant('bad-sectors-in-unused-space-are-overlooked', {
     path: 'src/store/journal/journal.ts',
     from: 'isThorough ? [...written, ...unused] : []',

@@ -37,6 +37,10 @@ const REPORTED_MS = 30_000;
 /** The approximate number of alerts during the seed's faults. */
 const ALERTS = 4;
 
+/** The long faults. A run has those at its seed's remainder, so that a test with a fixed seed keeps them when the code changes. */
+const HARMLESS = ['a gateway freezes', 'a gateway loses its servers', 'a short loss', 'a short loss'] as const;
+const LOSSES = ['two hosts die', 'all are cut off', 'one starts alone'] as const;
+
 /** A notification that has arrived, with the true time. */
 interface Arrival {
   readonly attempt: Attempt;
@@ -61,7 +65,7 @@ export class Outages {
 
   constructor(
     private readonly cluster: VirtualCluster,
-    seed: number,
+    private readonly seed: number,
     private readonly until: Until,
   ) {
     this.random = streamOf(seed, 117);
@@ -126,25 +130,24 @@ export class Outages {
   // ---- Faults that page nobody --------------------------------------------------------------------------------------
 
   private async injectHarmlessFault(): Promise<void> {
-    const { cluster, hosts, random } = this;
+    const { cluster, hosts, random, seed } = this;
     const host = this.one(hosts);
-    const dice = random.next();
-    if (dice < 0.2 && hosts.length > 1) {
+    const fault = HARMLESS[seed % HARMLESS.length];
+    if (fault === 'a gateway loses its servers' && hosts.length > 1) {
       cluster.note(host.name, 'loses all balancers, but still reaches the other gateways');
       const endMs = cluster.nowMs + DELAY_MS + 2 * ON_TIME_MS;
       for (const { host: other } of cluster.balancers) this.cut(host.name, other.name, endMs);
       this.fire(host);
       await this.wait(endMs - cluster.nowMs);
-    } else if (dice < 0.45) {
-      const hasNoticed = this.isLikely(0.7);
-      if (hasNoticed) for (const one of hosts) one.killServer();
+    } else if (fault === 'a gateway freezes') {
+      for (const one of hosts) one.killServer();
       await this.wait(5000);
-      cluster.note(host.name, `freezes ${hasNoticed ? 'during a short outage' : 'while all is well'}`);
+      cluster.note(host.name, 'freezes during a short outage');
       host.gateway.process.pause(DELAY_MS + ON_TIME_MS);
       for (const one of hosts) one.start();
       await this.wait(DELAY_MS + ON_TIME_MS);
     } else {
-      const survivors = this.loseMajority();
+      const survivors = this.loseMajority(this.one(LOSSES));
       const forMs = this.one([3000, 12_000, 40_000, SHORT_MS]);
       const firesAfterMs = random.next() * forMs;
       await this.wait(firesAfterMs);
@@ -159,7 +162,7 @@ export class Outages {
   private async checkLastingLoss(isEqual: () => boolean): Promise<void> {
     const { cluster, random } = this;
     const gaps = this.gapMessages.length;
-    const survivors = this.loseMajority();
+    const survivors = this.loseMajority(LOSSES[this.seed % LOSSES.length]);
     const lostMs = cluster.wallMs;
     const host = this.one(survivors);
     this.quietUntilMs = lostMs + DELAY_MS;
@@ -185,13 +188,13 @@ export class Outages {
     if (this.ringing().some(isOfStandby)) fail('Pushover still repeats a page after the outage');
   }
 
-  /** Causes one of the losses of the majority. @returns the hosts whose gateways still run */
-  private loseMajority(): readonly StandbyHost[] {
+  /** Causes a loss of the majority. A single host can lose it only by its server's stop. @returns the hosts whose gateways still run */
+  private loseMajority(wanted: (typeof LOSSES)[number] | undefined): readonly StandbyHost[] {
     const { cluster, hosts } = this;
     const survivor = this.one(hosts);
     const others = hosts.filter((one) => one !== survivor);
-    const loss = this.one(hosts.length === 1 ? ['the server stops'] : ['two die', 'all are cut off', 'one starts alone']);
-    cluster.note('hosts', loss);
+    const loss = hosts.length === 1 ? 'the server stops' : wanted;
+    cluster.note('hosts', `lose their majority: ${loss}`);
     if (loss === 'all are cut off') {
       for (const one of hosts)
         for (const outside of hosts.flatMap((other) => (other === one ? [] : other.parts)))
@@ -218,7 +221,7 @@ export class Outages {
     await this.wait(REQUEST_MS);
     const lastMs = survivors.map((host) => this.arrivals(host, 'page', 0).at(-1)?.atMs ?? 0);
     this.quietUntilMs = Math.min(...lastMs) + REPEAT_MS - 1000;
-    cluster.scheduler.skippedMs += this.quietUntilMs - ON_TIME_MS - cluster.wallMs;
+    cluster.scheduler.skippedMs += Math.round(this.quietUntilMs - ON_TIME_MS - cluster.wallMs);
     const withinMs = Math.max(...lastMs) + REPEAT_MS + ON_TIME_MS - cluster.wallMs;
     await this.expectPages('that repeats the last one', survivors, cluster.wallMs, withinMs);
   }
@@ -325,7 +328,8 @@ export class Outages {
     (isOfStandby(attempt) ? this.ofStandby : this.ofOutbox).push({ attempt, atMs: cluster.wallMs });
     if (!isOfStandby(attempt)) return;
     if (nick !== ON_CALL) fail(`${name} notifies ${nick}, who is not on call`);
-    if (kind === 'page' && cluster.wallMs < this.quietUntilMs) fail(`${name} pages by itself without need`);
+    const isFirst = this.ofStandby.length === 1;
+    if ((kind === 'page' || isFirst) && cluster.wallMs < this.quietUntilMs) fail(`${name} pages by itself without need`);
     if (textOf(attempt).includes('warning')) fail(`${name} pages for an alert below the webhook's threshold`);
   }
 

@@ -31,7 +31,8 @@ interface Running {
   readonly gateway: VirtualGateway;
   readonly standby: Standby;
   readonly sender: OutboxSender;
-  readonly monitor: ChatSession;
+  /** The webhook's session, which its first request opens. */
+  monitor?: ChatSession;
 }
 
 export class StandbyHost {
@@ -106,9 +107,12 @@ export class StandbyHost {
 
   /** Takes a monitor's request, as `Caller.withAlerts` does. If the gateway dies first, the monitor gets no answer. */
   request(report: Report, onRefused: () => void): void {
-    const { gateway, standby, monitor } = this.running as Running;
+    const running = this.running as Running;
+    const { gateway, standby } = running;
     const { timers } = gateway.process;
     timers.soon(() => {
+      running.monitor ??= this.openMonitor(gateway);
+      const { monitor } = running;
       const webhook = standby.webhookWith(this.saved?.list.webhooks[0]?.secretIds ?? []);
       const end = webhook && standby.watch(webhook, [report]);
       let isOver = false;
@@ -171,9 +175,13 @@ export class StandbyHost {
       urlOf: (link) => `standby/${JSON.stringify(link)}`,
       machine: { timers: machine.timers, clock: { ...machine.clock, monotonicMs } },
     });
+    return { gateway, standby, sender };
+  }
+
+  private openMonitor({ process, multiplexer: sharedConnection }: VirtualGateway): ChatSession {
     const login = { nick: '', code: MONITOR.code, device: 'program', history: 0, sharedConnection };
-    const open = (hooks: SessionHooks) => connect(cluster, machine, MONITOR.number, { ...login, ...hooks });
-    return { gateway, standby, sender, monitor: new ChatSession(open, { onEvent: () => {} }) };
+    const open = (hooks: SessionHooks) => connect(this.cluster, process, MONITOR.number, { ...login, ...hooks });
+    return new ChatSession(open, { onEvent: () => {} });
   }
 
   private probe({ process: own }: VirtualGateway): Promise<boolean> {
