@@ -47,6 +47,8 @@ export interface OutageRecord {
   revision: number;
   /** The people who have been rung, and not yet told that the chat is back. */
   paged: number[];
+  /** By person and webhook, the revision of the last page that named its alerts. A fallback's link must not cover them before that. */
+  readonly toldUpTo: Record<string, number>;
   readonly alerts: RefusedAlert[];
   /** How many requests to webhooks were refused, including those that are not on the standby list. */
   requests: number;
@@ -81,7 +83,8 @@ export class Outage {
   }
 
   static begin(since: number): Outage {
-    return new Outage({ since, isLasting: false, isAnswered: false, revision: 0, paged: [], alerts: [], requests: 0 });
+    const nothing = { revision: 0, paged: [], toldUpTo: {}, alerts: [], requests: 0 };
+    return new Outage({ since, isLasting: false, isAnswered: false, ...nothing });
   }
 
   get isWorthReporting(): boolean {
@@ -130,6 +133,7 @@ export class Outage {
       const isDue = told.isOpen ? now.monotonicMs - told.lastMs >= REPEAT_MS : isOfOutage;
       if (!isDue && news.length === 0) continue;
       noteRing(told, alerts, this.record.revision, now.monotonicMs);
+      for (const { author } of alerts) this.record.toldUpTo[`${person} ${author}`] = this.record.revision;
       if (!this.record.paged.includes(person)) this.record.paged.push(person);
       rings.push({ person, alerts: alerts.toSorted((a, b) => b.revision - a.revision) });
     }
@@ -138,13 +142,12 @@ export class Outage {
     return { rings, over: over.map(([person]) => person) };
   }
 
-  /** Takes a person's answer to a page: it covers the outage, and the alerts that were theirs up to that page's revision. */
-  answer(list: StandbyList, isStale: boolean, person: number, revision: number): void {
+  /** Takes a person's answer to a page: it covers the outage, and the alerts that they were told of, up to that page's revision. */
+  answer(person: number, revision: number): void {
     this.record.isAnswered = true;
-    for (const webhook of list.webhooks) {
-      if (!levelsFor(list, isStale, webhook.levels).some(({ people }) => people.includes(person))) continue;
-      for (const alert of this.alertsOf(webhook.author).values())
-        if (alert.revision > 0 && alert.revision <= revision) alert.isAnswered = true;
+    for (const alert of this.record.alerts) {
+      const toldUpTo = this.record.toldUpTo[`${person} ${alert.author}`] ?? 0;
+      if (alert.revision > 0 && alert.revision <= Math.min(revision, toldUpTo)) alert.isAnswered = true;
     }
   }
 

@@ -126,9 +126,9 @@ export class Standby {
 
   /** Takes the answer to a page. @returns false if this gateway does not know that outage */
   answer({ since, person, revision }: StandbyLink): boolean {
-    const { outage, list } = this;
-    if (!list || outage?.record.since !== since) return false;
-    outage.answer(list, this.isStale, person, revision);
+    const { outage } = this;
+    if (outage?.record.since !== since) return false;
+    outage.answer(person, revision);
     this.saved.isOutdated = true;
     this.tick();
     return true;

@@ -1,0 +1,140 @@
+/** Compares the rules of an outage (ADR 104) with a small model, for random alerts, answers and waits. */
+import assert from 'node:assert/strict';
+import fc from 'fast-check';
+import type { AlertReport } from '../../../../src/chat/values/alerts';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
+import type { StandbyLevel, StandbyList, StandbyWebhook } from '../../../../src/chat/values/standby';
+import { Outage } from '../../../../src/gateway/standby/outage';
+
+const PEOPLE = [1, 2, 3];
+const REPEAT_MS = 30 * MINUTE_MS;
+/** How many minutes a webhook's new alerts wait after it has rung a person this many times without a quiet hour. */
+const WAITS = [0, 0, 0, 5, 15];
+
+function webhookOf(author: number, levels: StandbyLevel[]): StandbyWebhook {
+  const rest = { secretIds: [], snoozedUntil: 0, mayShowTitles: true, owned: [] };
+  return { author, nick: `webhook${author}`, threshold: 'error', levels, ...rest };
+}
+
+/** Person 2 is on call for one webhook, and only the fallback of the other. */
+const WEBHOOKS = [
+  webhookOf(11, [
+    { afterMs: 0, people: [1] },
+    { afterMs: 10 * MINUTE_MS, people: [2, 3] },
+  ]),
+  webhookOf(12, [{ afterMs: 0, people: [1, 2] }]),
+];
+const LIST: StandbyList = {
+  digest: '',
+  people: PEOPLE.map((person) => ({ person, nick: `person${person}`, timeZone: '', methods: [] })),
+  admins: [],
+  webhooks: WEBHOOKS,
+  ...{ ownLevels: [], ownSnoozedUntil: 0, withTexts: true },
+};
+
+const reports = fc.record({
+  webhook: fc.constantFrom(...WEBHOOKS),
+  number: fc.nat(11),
+  state: fc.constantFrom('firing', 'firing', 'firing', 'resolved'),
+  severity: fc.constantFrom('critical', 'error', 'warning'),
+});
+const actions = fc.oneof(
+  { weight: 6, arbitrary: reports },
+  { weight: 2, arbitrary: fc.record({ minutes: fc.constantFrom(1, 4, 5, 10, 15, 30, 61) }) },
+  { weight: 1, arbitrary: fc.record({ pagesAgo: fc.nat(4) }) },
+);
+type Report = typeof reports extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** One time for which an alert fires. */
+interface Firing {
+  readonly webhook: StandbyWebhook;
+  readonly key: string;
+  /** How many pages had been sent when it began. */
+  readonly after: number;
+  readonly told: Set<number>;
+}
+
+class Model {
+  readonly outage = Outage.begin(0);
+  private nowMs = 0;
+  private isAnswered = false;
+  private readonly open = new Map<string, Firing>();
+  private readonly answered = new Set<string>();
+  private readonly waitingSinceMs = new Map<StandbyWebhook, number>();
+  private readonly pages: { readonly person: number; readonly revision: number }[] = [];
+  /** When each person who has something to answer was last rung. */
+  private readonly rungMs = new Map<number, number>();
+  /** The times at which each webhook has told each person of new alerts, since its last quiet hour. */
+  private readonly news = new Map<string, number[]>();
+
+  report({ webhook, number, state, severity }: Report): void {
+    const key = `${webhook.author}-${number}`;
+    const report: AlertReport = { alerts: [{ key, state, severity, label: key }], urgent: false };
+    this.outage.add(webhook, [report], this.nowMs);
+    if (state === 'resolved') this.open.delete(key);
+    else if (severity !== 'warning' && !this.open.has(key) && !this.answered.has(key))
+      this.open.set(key, { webhook, key, after: this.pages.length, told: new Set() });
+  }
+
+  /** A link covers the alerts that fired when its page was sent, and only those of which its person was told. */
+  answer(pagesAgo: number): void {
+    const at = Math.max(0, this.pages.length - 1 - pagesAgo);
+    const { person, revision } = this.pages[at] as (typeof this.pages)[number];
+    this.outage.answer(person, revision);
+    this.isAnswered = true;
+    for (const { key, after, told } of this.open.values()) {
+      if (after > at || !told.has(person)) continue;
+      this.open.delete(key);
+      this.answered.add(key);
+    }
+  }
+
+  /** Lets time pass, and checks that exactly the expected people are rung, each about all that is open for them. */
+  step(minutes: number): void {
+    this.nowMs += minutes * MINUTE_MS;
+    for (const webhook of WEBHOOKS)
+      if (![...this.open.values()].some((one) => one.webhook === webhook)) this.waitingSinceMs.delete(webhook);
+      else if (!this.waitingSinceMs.has(webhook)) this.waitingSinceMs.set(webhook, this.nowMs);
+    const { rings } = this.outage.step(LIST, false, { monotonicMs: this.nowMs, wallMs: this.nowMs });
+    const rung = rings.map(({ person, alerts }) => [person, alerts.map(({ key }) => key).sort()] as const);
+    const expected = PEOPLE.flatMap((person) => this.ring(person));
+    assert.deepEqual(Object.fromEntries(rung), Object.fromEntries(expected));
+    for (const { person } of rings) this.pages.push({ person, revision: this.outage.record.revision });
+  }
+
+  private ring(person: number): (readonly [person: number, keys: string[]])[] {
+    const { nowMs } = this;
+    const isDue = ({ levels }: StandbyWebhook, sinceMs = nowMs) =>
+      levels.some(({ afterMs, people }) => people.includes(person) && afterMs <= nowMs - sinceMs);
+    const theirs = [...this.open.values()].filter(({ webhook }) => isDue(webhook, this.waitingSinceMs.get(webhook)));
+    const isOfOutage = !this.isAnswered && WEBHOOKS.some((webhook) => isDue(webhook, 0));
+    if (!isOfOutage && theirs.length === 0) this.rungMs.delete(person);
+    const withNews = WEBHOOKS.filter((one) => theirs.some(({ webhook, told }) => webhook === one && !told.has(person)));
+    const timesOf = ({ author }: StandbyWebhook) => this.news.get(`${person} ${author}`) ?? [];
+    const sinceLastMs = (webhook: StandbyWebhook) => nowMs - (timesOf(webhook).at(-1) ?? 0);
+    // A webhook's wait depends only on its own rings, so that a storm is quiet and delays no other webhook.
+    const hasWaited = (webhook: StandbyWebhook) =>
+      sinceLastMs(webhook) >= (WAITS[timesOf(webhook).length] ?? 30) * MINUTE_MS;
+    const lastMs = this.rungMs.get(person);
+    const isRepeated = lastMs === undefined ? isOfOutage : nowMs - lastMs >= REPEAT_MS;
+    if (!isRepeated && !withNews.some(hasWaited)) return [];
+    this.rungMs.set(person, nowMs);
+    for (const { told } of theirs) told.add(person);
+    for (const one of withNews)
+      this.news.set(`${person} ${one.author}`, [...(sinceLastMs(one) < HOUR_MS ? timesOf(one) : []), nowMs]);
+    return [[person, theirs.map(({ key }) => key).sort()]];
+  }
+}
+
+test('in an outage, each alert reaches each due person within the wait of its own webhook, and a link covers only what its person was told', () => {
+  const property = fc.property(fc.array(actions, { maxLength: 80, size: 'max' }), (all) => {
+    const model = new Model();
+    model.step(0);
+    for (const action of all) {
+      if ('webhook' in action) model.report(action);
+      if ('pagesAgo' in action) model.answer(action.pagesAgo);
+      model.step('minutes' in action ? action.minutes : 0);
+    }
+  });
+  fc.assert(property, { numRuns: 200 });
+});
