@@ -150,6 +150,9 @@ export class Standby {
     } else if (this.list) {
       // A process that was frozen has not seen the time pass, so the wait begins when it notices the outage.
       if (!this.outage) this.last.readyMs = nowMs;
+      // If the wait ends during a freeze, the majority may be back, so the gateway first gets time to reconnect and to ask.
+      const hasThawed = nowMs - this.last.failingMs > PROBE_MS && this.last.failingMs - this.last.readyMs < delayMs;
+      if (hasThawed) this.last.readyMs = Math.max(this.last.readyMs, nowMs - delayMs + Math.min(delayMs, PROBE_MS));
       this.last.failingMs = nowMs;
       this.outage ??= Outage.begin(Math.round(machine.clock.wallMs()));
       this.noteWaiting();
