@@ -147,7 +147,8 @@ export class Outage {
     this.record.isAnswered = true;
     for (const alert of this.record.alerts) {
       const toldUpTo = this.record.toldUpTo[`${person} ${alert.author}`] ?? 0;
-      if (alert.revision > 0 && alert.revision <= Math.min(revision, toldUpTo)) alert.isAnswered = true;
+      // An alert that has resolved meanwhile is not answered, so that it pages if it returns.
+      if (isUnanswered(alert) && alert.revision <= Math.min(revision, toldUpTo)) alert.isAnswered = true;
     }
   }
 
