@@ -21,7 +21,7 @@ import { streamOf } from './plan';
 import { Host } from './process';
 import { REQUEST_MS, type Report, StandbyHost } from './standby-hosts';
 import { Violation } from './trace';
-import { HOUR_MS, MINUTE_MS } from './urgent-model';
+import { MINUTE_MS } from './urgent-model';
 
 /** Ann is on call, and has these channels. The admin and Bob are not, and have a device each. */
 const ON_CALL = 'ann';
@@ -41,7 +41,7 @@ const ALERTS = 4;
 const HARMLESS = ['a gateway freezes', 'a gateway loses its servers', 'a short loss', 'a short loss'] as const;
 const LOSSES = ['two hosts die', 'all are cut off', 'one starts alone'] as const;
 
-/** A notification that has arrived, with the true time. */
+/** A notification that has arrived, and when. */
 interface Arrival {
   readonly attempt: Attempt;
   readonly atMs: number;
@@ -60,6 +60,7 @@ export class Outages {
   /** The critical alerts that got 503, and that no page has named whose link was used. */
   private readonly refused = new Set<string>();
   private alerts = 0;
+  private skippedMs = 0;
   /** Before this time, no gateway may page by itself. */
   private quietUntilMs = Number.POSITIVE_INFINITY;
 
@@ -160,10 +161,10 @@ export class Outages {
   // ---- A lasting loss -----------------------------------------------------------------------------------------------
 
   private async checkLastingLoss(isEqual: () => boolean): Promise<void> {
-    const { cluster, random } = this;
+    const { random } = this;
     const gaps = this.gapMessages.length;
     const survivors = this.loseMajority(LOSSES[this.seed % LOSSES.length]);
-    const lostMs = cluster.wallMs;
+    const lostMs = this.nowMs;
     const host = this.one(survivors);
     this.quietUntilMs = lostMs + DELAY_MS;
     await this.wait(random.next() * (DELAY_MS - ON_TIME_MS));
@@ -178,7 +179,7 @@ export class Outages {
     await this.wait(REQUEST_MS);
     if (this.isLikely(0.3)) host.killGateway();
 
-    const backMs = cluster.wallMs;
+    const backMs = this.nowMs;
     await this.recover(isEqual);
     this.quietUntilMs = Number.POSITIVE_INFINITY;
     await this.expectPages('with the all-clear', survivors, backMs, RECOVERED_MS, '', 'all-clear');
@@ -212,18 +213,17 @@ export class Outages {
 
   private async checkAlertPages(host: StandbyHost): Promise<void> {
     const title = this.fire(host);
-    await this.expectPages(`about ${title}`, [host], this.cluster.wallMs, ON_TIME_MS, title);
+    await this.expectPages(`about ${title}`, [host], this.nowMs, ON_TIME_MS, title);
   }
 
   /** Checks that each host repeats its page after half an hour, and not before. */
   private async checkRepetition(survivors: readonly StandbyHost[]): Promise<void> {
-    const { cluster } = this;
     await this.wait(REQUEST_MS);
     const lastMs = survivors.map((host) => this.arrivals(host, 'page', 0).at(-1)?.atMs ?? 0);
     this.quietUntilMs = Math.min(...lastMs) + REPEAT_MS - 1000;
-    cluster.scheduler.skippedMs += Math.round(this.quietUntilMs - ON_TIME_MS - cluster.wallMs);
-    const withinMs = Math.max(...lastMs) + REPEAT_MS + ON_TIME_MS - cluster.wallMs;
-    await this.expectPages('that repeats the last one', survivors, cluster.wallMs, withinMs);
+    this.skip(this.quietUntilMs - ON_TIME_MS - this.nowMs);
+    const withinMs = Math.max(...lastMs) + REPEAT_MS + ON_TIME_MS - this.nowMs;
+    await this.expectPages('that repeats the last one', survivors, this.nowMs, withinMs);
   }
 
   /** Answers one host's page, by its link or in Pushover's app, and checks that only the other hosts repeat theirs. */
@@ -240,8 +240,8 @@ export class Outages {
     await this.wait(ON_TIME_MS);
     if (this.ringing().some((one) => isOfStandby(one) && one.gateway.host.name === host.name))
       fail('Pushover still repeats a page that was answered');
-    const answeredMs = cluster.wallMs;
-    cluster.scheduler.skippedMs += REPEAT_MS;
+    const answeredMs = this.nowMs;
+    this.skip(REPEAT_MS);
     await this.wait(ON_TIME_MS);
     if (this.arrivals(host, 'page', answeredMs).length > 0) fail(`${host.name} repeats a page that was answered`);
     const others = survivors.filter((one) => one !== host);
@@ -272,9 +272,10 @@ export class Outages {
       const isListed = () => this.gapMessages.some((text) => text.includes(title));
       await this.expect(`a message that lists ${title}`, REPORTED_MS, isListed);
     }
-    // The webhook may have rung so often that its next page has to wait.
-    cluster.scheduler.skippedMs += HOUR_MS;
     const isPaging = () => this.ringing().some((one) => !isOfStandby(one) && textOf(one).includes('Not stored'));
+    await this.wait(1000);
+    // The webhook may have rung so often that its next page has to wait.
+    if (missed.length > 0 && !isPaging()) cluster.scheduler.skippedMs += REPEAT_MS;
     if (missed.length > 0) await this.expect(`a page for ${missed.join(', ')}`, ON_TIME_MS, isPaging);
     refused.clear();
     for (const page of this.ringing().filter((one) => !isOfStandby(one))) await this.acknowledge(page);
@@ -325,11 +326,11 @@ export class Outages {
     const { kind, nick, channel, page } = attempt.notification;
     const { name } = attempt.gateway.host;
     cluster.note(name, `sends ${nick} by ${channel}: ${kind} ${page?.title ?? ''}`);
-    (isOfStandby(attempt) ? this.ofStandby : this.ofOutbox).push({ attempt, atMs: cluster.wallMs });
+    (isOfStandby(attempt) ? this.ofStandby : this.ofOutbox).push({ attempt, atMs: this.nowMs });
     if (!isOfStandby(attempt)) return;
     if (nick !== ON_CALL) fail(`${name} notifies ${nick}, who is not on call`);
     const isFirst = this.ofStandby.length === 1;
-    if ((kind === 'page' || isFirst) && cluster.wallMs < this.quietUntilMs) fail(`${name} pages by itself without need`);
+    if ((kind === 'page' || isFirst) && this.nowMs < this.quietUntilMs) fail(`${name} pages by itself without need`);
     if (textOf(attempt).includes('warning')) fail(`${name} pages for an alert below the webhook's threshold`);
   }
 
@@ -354,9 +355,20 @@ export class Outages {
         const isWanted = ({ attempt }: Arrival) =>
           attempt.notification.channel === channel && textOf(attempt).includes(title);
         const hasArrived = () => this.arrivals(host, kind, sinceMs).some(isWanted);
-        const leftMs = sinceMs + withinMs - this.cluster.wallMs;
+        const leftMs = sinceMs + withinMs - this.nowMs;
         await this.expect(`a notification ${about} from ${host.name} by ${channel}`, leftMs, hasArrived);
       }
+  }
+
+  /** The time as the standby pagers see it. */
+  private get nowMs(): number {
+    return this.cluster.nowMs + this.skippedMs;
+  }
+
+  /** Lets time pass for the standby pagers only, because running the servers for half an hour would take too long. */
+  private skip(ms: number): void {
+    this.skippedMs += ms;
+    for (const host of this.hosts) host.skippedMs = this.skippedMs;
   }
 
   private ringing(): readonly Attempt[] {

@@ -8,7 +8,7 @@ import type { Command } from '../../../src/chat/api/commands';
 import { CHANNEL_NAMES, type ChannelName } from '../../../src/chat/values/outbox';
 import { ChatSession, type SessionHooks } from '../../../src/client/session/chat-session';
 import { AS_GATEWAY } from '../../../src/gateway/multiplexer/upstream';
-import { OutboxSender } from '../../../src/gateway/outbox/sender';
+import { OutboxSender, type SenderOptions } from '../../../src/gateway/outbox/sender';
 import { type Saved, Standby } from '../../../src/gateway/standby/standby';
 import { VAPID } from '../../unit/chat/subscribing';
 import { MONITOR } from './alert-pages';
@@ -36,6 +36,8 @@ interface Running {
 }
 
 export class StandbyHost {
+  /** How far the standby pager's monotonic clock has been set forward. */
+  skippedMs = 0;
   /** The gateway's file, which survives its restarts. */
   private file: string | undefined;
   private running: Running | undefined;
@@ -143,8 +145,9 @@ export class StandbyHost {
   private run(gateway: VirtualGateway): Running {
     const { cluster, services } = this;
     const { process: machine, multiplexer: sharedConnection } = gateway;
+    const channels = CHANNEL_NAMES.map((name) => [name, services[name].channelAt(machine)]);
     const sending = {
-      channels: Object.fromEntries(CHANNEL_NAMES.map((name) => [name, services[name].channelAt(machine)])),
+      channels: Object.fromEntries(channels) as SenderOptions['channels'],
       derive: (purpose: string) => createHash('sha256').update(purpose).digest(),
       chatUrl: () => 'https://chat.example/',
       log: cluster.logOf(this.name),
@@ -152,13 +155,14 @@ export class StandbyHost {
     const onStandbyDue = () => standby.onListChanged();
     const sender = new OutboxSender({
       ...sending,
-      connect: (hooks) => connect(cluster, machine, GATEWAY, { ...AS_GATEWAY, sharedConnection, onStandbyDue, ...hooks }),
+      connect: (hooks) =>
+        connect(cluster, machine, GATEWAY, { ...AS_GATEWAY, sharedConnection, onStandbyDue, ...hooks }),
       vapid: VAPID,
-      pageLinkOf: ({ method, room, index, revision }) => `ack/${encodeURIComponent(JSON.stringify({ method, room, index, revision }))}`,
+      pageLinkOf: ({ method, room, index, revision }) =>
+        `ack/${encodeURIComponent(JSON.stringify({ method, room, index, revision }))}`,
       machine,
     });
-    // The scenario skips the half hours between two pages, so this monotonic clock must skip them too.
-    const monotonicMs = () => machine.clock.monotonicMs() + cluster.scheduler.skippedMs;
+    const monotonicMs = () => machine.clock.monotonicMs() + this.skippedMs;
     const standby: Standby = new Standby({
       ...sending,
       host: this.name,
