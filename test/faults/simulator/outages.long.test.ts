@@ -1,10 +1,13 @@
-/** Runs the scenario of outages.ts with fixed seeds. A seed's remainders choose its long faults. */
+/**
+ * Runs the scenario of outages.ts with fixed seeds, whose remainders choose the long faults. The loss of two hosts is in seed 3 of
+ * `npm run simulate`, which CI runs too.
+ */
 import { runSeeds } from './pool';
 
 const kinds = ['outages', 'crash', 'partition', 'pause'] as const;
 
-test('short faults page nobody, and the loss of two hosts, a partition of all three and a host that starts alone each page', async () => {
-  const failed = await runSeeds({ from: 1, count: 3, plan: { servers: 3, kinds }, threads: 1 });
+test('short faults page nobody, and a partition of all three hosts and a host that starts alone each page', async () => {
+  const failed = await runSeeds({ from: 10, count: 2, plan: { servers: 3, kinds }, threads: 1 });
   expect(failed?.violation).toBeUndefined();
 });
 
