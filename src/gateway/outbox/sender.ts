@@ -9,13 +9,7 @@
 import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
-import {
-  CHANNEL_NAMES,
-  CHANNELS,
-  type ChannelName,
-  isPagerService,
-  type PageReference,
-} from '../../chat/values/outbox';
+import { CHANNEL_NAMES, CHANNELS, type ChannelName, isPagerService, type PageLink } from '../../chat/values/outbox';
 import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
@@ -45,7 +39,7 @@ export interface SenderOptions {
   readonly derive: (purpose: string) => Uint8Array;
   /** Returns the web app's URL, and the path below it of the link that acknowledges a page. */
   readonly chatUrl: () => string;
-  readonly pageLinkOf: (page: PageReference) => string;
+  readonly pageLinkOf: (page: PageLink) => string;
   readonly machine: Pick<Machine, 'clock' | 'timers'>;
   readonly log: Logger;
 }
@@ -255,6 +249,8 @@ export class OutboxSender {
   private async send(session: ChatSession, due: DueNotification, signal: AbortSignal): Promise<Outcome> {
     const { derive, channels, chatUrl, pageLinkOf } = this.options;
     const { id, kind, address, channel } = due;
+    if (due.page?.isTrusted === false && channels[channel]?.isLowOnQuota?.())
+      return { result: 'skipped', detail: "the rest of the service's quota is kept for alerts" };
     const length = kind === 'invitation' ? SECRET_CHARS.link : kind === 'code' ? SECRET_CHARS.mailCode : 0;
     const code = length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
     if (code && (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;
@@ -276,7 +272,7 @@ export class OutboxSender {
 
   private noteOutcome({ channel, kind, nick, invitation }: DueNotification, outcome: Outcome): void {
     const { machine, log } = this.options;
-    this.monitors.get(channel)?.onOutcome(outcome, kind === 'test' && isPagerService(channel));
+    this.monitors.get(channel)?.onOutcome(outcome, kind !== 'page' && isPagerService(channel));
     const hasFailed = outcome.result === 'retry' || outcome.result === 'rejected' || outcome.result === 'ended';
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);
@@ -288,6 +284,7 @@ function reportOf({ channel, id, sent, ended, page }: DueNotification, outcome: 
   const handled = ended.filter(({ position }) => outcome.ended?.includes(position) ?? true);
   return {
     ...{ type: 'report-attempt', channel, id, result, detail: clipped(outcome.detail, MAX_PROBLEM_UNITS), sent },
+    isSeenByCheck: outcome.isSeenByCheck,
     ended: handled.map(({ position, time }) => ({ position, time })),
     receipt:
       page && receipt
