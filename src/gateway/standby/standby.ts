@@ -130,7 +130,7 @@ export class Standby {
   answer({ since, person, revision }: StandbyLink): boolean {
     const { outage, list } = this;
     if (!list || outage?.record.since !== since) return false;
-    outage.answer(list, this.isStale, person, revision);
+    outage.answer(person, revision);
     // Nothing else would end a page that was sent before this process started.
     if (!outage.hasRung(person)) this.withdraw(list, [person]);
     this.saved.isOutdated = true;
@@ -154,6 +154,9 @@ export class Standby {
     } else if (this.list) {
       // A process that was frozen has not seen the time pass, so the wait begins when it notices the outage.
       if (!this.outage) this.last.readyMs = nowMs;
+      // If the wait ends during a freeze, the majority may be back, so the gateway first gets time to reconnect and to ask.
+      const hasThawed = nowMs - this.last.failingMs > PROBE_MS && this.last.failingMs - this.last.readyMs < delayMs;
+      if (hasThawed) this.last.readyMs = Math.max(this.last.readyMs, nowMs - delayMs + Math.min(delayMs, PROBE_MS));
       this.last.failingMs = nowMs;
       this.outage ??= Outage.begin(Math.round(machine.clock.wallMs()));
       this.noteWaiting();
