@@ -25,6 +25,7 @@ import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
 import { showProgress } from '../common/progress';
 import { hostsIn, keyFilesOf } from '../hosts/host-folders';
 import { recoverSetup } from '../hosts/recovery';
+import { removeStandbyFiles } from '../hosts/standby-file';
 import { isOnThisHost } from '../maintain/verify';
 import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
 
@@ -114,6 +115,7 @@ export async function restore(source: string, flags: RestoreFlags): Promise<stri
   const folders = here.map((server) => ({ dataDir: server.dataDir, identity: identityOf(config, server) }));
   await refuseUsedFolders(folders);
   refuseUnrestorable(config);
+  removeStandbyFiles(config);
   const snapshot = await withSource(source, readOptionsOf(flags), (from) =>
     restoreBackup(from, folders, flags.fenceAbove),
   );

@@ -33,6 +33,7 @@ import { targetOf } from '../chat/target';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { showProgress } from '../common/progress';
+import { removeStandbyFiles } from '../hosts/standby-file';
 import { permitAll } from '../maintain/keygen';
 import { contentOf, refuseUnrestorable } from './backup';
 import { dataFoldersOf, giveToOwner, moveAway, usedFolders } from './import-folders';
@@ -126,6 +127,7 @@ async function fillCluster(
   // Invitation links contain the cluster's keys, so create the keys now instead of at the first `npm start`.
   if (isCheckout) await makeKeys(config, () => permitAll(config));
   const baseLink = targetOf({ config: config.file }).baseLink();
+  removeStandbyFiles(config);
   const snapshot = await importFiles(source, backup, options);
   // The folders are checked again, because somebody may have started the cluster in the meantime.
   for (const used of await usedFolders(folders, flags)) tell(`moved the data of ${used} to ${moveAway(used)}`);

@@ -85,7 +85,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     vapid: vapidKeysOf(secret).publicKey,
     pageLinkOf: (page) => pageLinks.pathOf(page),
   });
-  const { ownUrl, ...hostSide } = hostSideOf(config, chatUrl, sealer, log);
+  const { ownUrl, ...hostSide } = hostSideOf(target, chatUrl, sealer, log);
   const standby: Standby = new Standby({
     ...sending,
     ...hostSide,

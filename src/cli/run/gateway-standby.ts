@@ -1,66 +1,95 @@
 /** Connects a gateway's standby pager (ADR 104) to this host: its file, its own URL, and the other hosts. */
 
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import path from 'node:path';
-import { addressesOf, type ClusterConfig, hostUrlOf } from '../../config/schema';
+import { addressesOf, type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../../config/schema';
 import type { Sealer } from '../../gateway/sessions/sealer';
 import type { Saved, StandbyOptions } from '../../gateway/standby/standby';
 import { attempt } from '../../lib/attempt';
-import { replaceFile } from '../../lib/directories';
 import { baseUrlOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
+import type { Target } from '../chat/target';
+import { sitesOf } from '../hosts/caddyfile';
 import { belongsHere } from '../hosts/host-folders';
+import { STANDBY_COPY, standbyFileOf, writeStandbyFile } from '../hosts/standby-file';
 
 /** The purpose also names the file's format. A file of another format or cluster cannot be opened, and is ignored. */
 const PURPOSE = 'standby list 1';
-const PROBE_TIMEOUT_MS = 3000;
 
-/** The file lies beside the servers' data folders, because that place survives a restart in every kind of installation. */
-export function standbyFileOf(config: ClusterConfig): string {
-  const isHere = belongsHere(config);
-  const server = config.servers.find(({ pub }) => isHere(pub)) ?? config.servers[0];
-  return path.join(path.dirname(server?.dataDir ?? config.file), 'standby');
-}
-
-function fileAt(file: string, sealer: Sealer, log: Logger): StandbyOptions['file'] {
-  let hasWarned = false;
+/** A gateway that runs as a separate user cannot reach the file. It reads a copy, and `synod run` writes for it (gateway-user.ts). */
+function fileOf(config: ClusterConfig | undefined, sealer: Sealer, log: Logger): StandbyOptions['file'] {
+  const original = config && standbyFileOf(config);
+  if (!original) return { load: () => undefined, save() {} };
+  const folder = path.dirname(config.file);
+  const isConfined = folder === process.env.RUNTIME_DIRECTORY;
+  const file = isConfined ? path.join(folder, STANDBY_COPY) : original;
+  let wasThere = existsSync(file);
   return {
     load: () => attempt(() => sealer.open<Saved>(PURPOSE, readFileSync(file, 'utf8'))),
     save(saved) {
-      try {
-        replaceFile(file, sealer.seal(PURPOSE, saved), { flush: true });
-      } catch (error) {
-        const { code } = error as NodeJS.ErrnoException;
-        if (!hasWarned)
-          log.warn(`${file}: cannot be written (${code}), so after a restart this host could not page alone`);
-        hasWarned = true;
-      }
+      if (wasThere && !existsSync(file)) return;
+      const standby = sealer.seal(PURPOSE, saved);
+      if (isConfined) process.send?.({ standby }, () => {});
+      else writeStandbyFile(file, standby, log);
+      wasThere = existsSync(file);
+    },
+    wasRemoved() {
+      const before = wasThere;
+      wasThere = existsSync(file);
+      return before && !wasThere;
     },
   };
 }
 
-/** Only a gateway's own words count, because a proxy may answer 200 with any page. */
-async function isReady(url: string): Promise<boolean> {
-  const response = await fetch(`${url}readyz`, { redirect: 'error', signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
-  return response.ok && (await response.text()) === 'serving\n';
+/** The URL at which only this host answers. Caddy does not serve a host's own name if it can get no certificate for it. */
+function ownUrlOf(config: ClusterConfig, balancer: ClusterConfig['balancers'][number]): string | undefined {
+  const url = hostUrlOf(config, balancer);
+  const sites = sitesOf(config, hostOf(balancer.clients));
+  return url && (balancer.url || !sites || sites.all.includes(new URL(url).origin)) ? url : undefined;
 }
 
 /**
- * @param config undefined for a gateway that has only a key file, and then no place for the list
- * @param chatUrl returns the web app's URL, with a final slash
+ * The ways to the hosts that have no URL of their own, each as a URL and the host to connect to. Such a host is asked under the chat's
+ * URL, and at its web port, which is the way from one Kubernetes pod to another.
  */
-export function hostSideOf(config: ClusterConfig | undefined, chatUrl: () => string, sealer: Sealer, log: Logger) {
+function waysToHosts(config: ClusterConfig): readonly (readonly [url: string, host: string])[] {
+  const chat = config.url && baseUrlOf(config.url);
+  return config.balancers.flatMap((balancer) => {
+    const host = hostOf(balancer.clients);
+    const own = ownUrlOf(config, balancer);
+    if (own && own !== chat) return [];
+    const direct = config.gateway?.webPort && `http://${host}:${config.gateway.webPort}/`;
+    return [chat, direct].flatMap((url) => (url ? [[url, host] as const] : []));
+  });
+}
+
+/** Also asks at the addresses that the balancers have reported, because a gateway may have no configuration, or an outdated one. */
+async function isAnyHostReady({ config, addresses }: Target): Promise<boolean> {
+  const { isServing } = await import('../../tools/monitor/web-probe');
+  const urls = [config && addressesOf(config), addresses.reported].flatMap((one) => [
+    one?.url,
+    ...(one?.gateways ?? []),
+  ]);
+  const ways = [
+    ...urls.flatMap((url) => (url ? [[baseUrlOf(url), hostOf(url)] as const] : [])),
+    ...(config ? waysToHosts(config) : []),
+  ];
+  const distinct = new Map(ways.map((way) => [way.join(), way]));
+  return (await Promise.all([...distinct.values()].map((way) => isServing(...way)))).includes(true);
+}
+
+/** @param chatUrl returns the web app's URL, with a final slash */
+export function hostSideOf(target: Target, chatUrl: () => string, sealer: Sealer, log: Logger) {
+  const { config } = target;
   const own = config?.balancers.find(({ servers }) => belongsHere(config)(servers));
-  const hostUrl = config && own && hostUrlOf(config, own);
-  const urls = config ? [...addressesOf(config).gateways, ...(config.url ? [baseUrlOf(config.url)] : [])] : [];
+  const ownUrl = config && own && ownUrlOf(config, own);
+  // Operators know a host by its name in the configuration. The only host of a chat has none there, and goes by the chat's name.
+  const names = [own?.servers, own && config?.url].flatMap((address) => (address ? hostOf(address) : []));
   return {
-    host: hostUrl ? new URL(hostUrl).host : hostname(),
-    ownUrl: () => hostUrl || chatUrl(),
-    file: config ? fileAt(standbyFileOf(config), sealer, log) : { load: () => undefined, save() {} },
-    async isAnyHostReady() {
-      const answers = await Promise.all([...new Set(urls)].map((url) => isReady(url).catch(() => false)));
-      return answers.includes(true);
-    },
+    host: names.find((name) => !isLoopbackHost(name)) ?? (own ? 'localhost' : hostname()),
+    ownUrl: () => ownUrl ?? chatUrl(),
+    file: fileOf(config, sealer, log),
+    isAnyHostReady: () => isAnyHostReady(target),
   };
 }

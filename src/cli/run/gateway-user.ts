@@ -3,7 +3,7 @@
  * gets copies of the few files that it needs. ops/synod.service gives `synod run` the capabilities for this; no child inherits them.
  */
 import { execFileSync } from 'node:child_process';
-import { closeSync, fchownSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, fchownSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { channelSecretFiles } from '../../config/keys/channel-secrets';
 import { gatewaySecretFile } from '../../config/keys/gateway-secret';
@@ -12,9 +12,11 @@ import { publicKeysFile } from '../../config/keys/public-keys';
 import { OWNER_ONLY } from '../../config/keys/text-file';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
+import type { Logger } from '../../lib/log';
 import { usageError } from '../common/errors';
 import type { CommandLine } from '../common/supervise';
 import { FILE, THIS_HOST_FILE } from '../hosts/host-folders';
+import { STANDBY_COPY, standbyFileOf, writeStandbyFile } from '../hosts/standby-file';
 import type { GatewayFlags } from './gateway';
 
 export class GatewayUser {
@@ -58,6 +60,7 @@ export class GatewayUser {
     ])
       share(file, path.basename(file));
     share(path.join(path.dirname(config.file), THIS_HOST_FILE), THIS_HOST_FILE);
+    share(standbyFileOf(config), STANDBY_COPY);
     const content = { ...JSON.parse(readFileSync(config.file, 'utf8')), keys: '.' };
     if (config.signIn) content.signIn.oidc.clientSecretFile = share(config.signIn.oidc.clientSecretFile, 'oidc.secret');
     this.write(FILE, JSON.stringify(content));
@@ -73,8 +76,23 @@ export class GatewayUser {
 
   /** Copies the files that have changed, such as a renewed certificate. */
   refresh(): void {
+    this.dropRemovedStandby();
     // Ignore failures: the gateway then keeps the earlier copy, or reports the missing file itself.
     for (const [name, original] of this.originals) attempt(() => this.write(name, readFileSync(original, 'utf8')));
+  }
+
+  /** Stores the standby list that the gateway has sent. It comes as a message, so that the gateway has no say in any path. */
+  keepStandby(sealed: string, log: Logger): void {
+    const original = this.originals.get(STANDBY_COPY);
+    if (original && !this.dropRemovedStandby()) writeStandbyFile(original, sealed, log);
+    this.refresh();
+  }
+
+  /** Deletes the copy of a standby list that was removed, so that the gateway notices. @returns whether it did */
+  private dropRemovedStandby(): boolean {
+    if (existsSync(this.originals.get(STANDBY_COPY) ?? '') || !this.copied.delete(STANDBY_COPY)) return false;
+    attempt(() => rmSync(path.join(this.folder, STANDBY_COPY)));
+    return true;
   }
 
   private write(name: string, text: string): void {

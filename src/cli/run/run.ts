@@ -25,6 +25,7 @@ import { type EndingSignal, signalStatus } from '../common/lifetime';
 import { type CommandLine, Supervised, synod, watchOver } from '../common/supervise';
 import { hostsIn } from '../hosts/host-folders';
 import { refuseWrongHost } from '../hosts/host-names';
+import { removeStandbyFiles } from '../hosts/standby-file';
 import { keepBackingUp, takeS3Variables } from './backup-schedule';
 import { GatewayUser } from './gateway-user';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
@@ -215,11 +216,13 @@ class Host {
    * @param isNeeded whether to stop all other children if this one fails and is not restarted
    */
   private add(name: string, command: readonly string[], isNeeded = true): void {
-    const part = new Part(name, command, this.gatewayUser?.confine(synod(command), name === GATEWAY) ?? synod(command));
+    const commandLine = this.gatewayUser?.confine(synod(command), name === GATEWAY) ?? synod(command);
+    const part = new Part(name, command, commandLine, (sealed) => this.gatewayUser?.keepStandby(sealed, log));
     this.parts.set(name, part);
     part.process.start();
     void part.process.ended.then((status) => {
       this.parts.delete(name);
+      if (status === EXIT.removed) removeStandbyFiles(this.config);
       if (!this.isEnding && (part.isSplit || this.continuesWithout(name, status, isNeeded))) return;
       if (!this.isEnding || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
     });
@@ -277,10 +280,14 @@ class Part {
     private readonly name: string,
     readonly command: readonly string[],
     commandLine: CommandLine,
+    onStandby: (sealed: string) => void,
   ) {
     const onStart = (child: ChildProcess) => {
       this.child = child;
-      child.on('message', (report: Report) => child === this.child && this.onReport(report));
+      child.on('message', (message: Report & { standby?: unknown }) => {
+        if (typeof message.standby === 'string') onStandby(message.standby);
+        else if (child === this.child) this.onReport(message);
+      });
       child.once('exit', () => child === this.child && this.forget());
     };
     this.process = new Supervised('synod', name, commandLine, ALREADY_RUNNING, onStart);

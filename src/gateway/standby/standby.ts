@@ -41,8 +41,8 @@ export interface StandbyOptions extends DeliveryOptions {
   readonly isAnyHostReady: () => Promise<boolean>;
   /** The gateway's own session; undefined while it has none, or until all servers are upgraded. */
   readonly session: () => Pick<ChatSession, 'query' | 'post'> | undefined;
-  /** Neither method throws. */
-  readonly file: { load(): Saved | undefined; save(saved: Saved): void };
+  /** No method throws. `wasRemoved` is true once after somebody else has deleted the file, as a restore does. */
+  readonly file: { load(): Saved | undefined; save(saved: Saved): void; wasRemoved?(): boolean };
   readonly chatUrl: () => string;
   /** Returns the URL at which this host takes the answer to a page. */
   readonly urlOf: (link: StandbyLink) => string;
@@ -141,6 +141,7 @@ export class Standby {
   private tick(): void {
     const { isServing, machine, delayMs } = this.options;
     const nowMs = machine.clock.monotonicMs();
+    if (this.options.file.wasRemoved?.()) this.forget();
     if (isServing()) {
       this.last.servingMs = nowMs;
       if (!this.asking.has('list')) this.onListChanged();
@@ -158,6 +159,12 @@ export class Standby {
     }
     this.deliveries.tick();
     if (this.saved.isOutdated && nowMs - this.saved.atMs >= SAVE_MS) this.save();
+  }
+
+  /** Drops the list and the outage, because the people and webhooks that they name may be others in the log that comes next. */
+  private forget(): void {
+    this.list = this.outage = undefined;
+    this.deliveries.withdrawAll();
   }
 
   /** Sends a request to the servers, unless one of its kind is still waiting for its answer. */

@@ -3,7 +3,7 @@
  * can accept any certificate, and report on it.
  */
 import { randomBytes } from 'node:crypto';
-import { request as overHttp, type RequestOptions } from 'node:http';
+import { type ClientRequest, request as overHttp, type RequestOptions } from 'node:http';
 import { request as overHttps } from 'node:https';
 import { isIPv6, type LookupFunction, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
@@ -82,11 +82,32 @@ export class GatewayProbes {
   }
 }
 
-async function probeReady(url: string, addresses: readonly string[], isLocal: boolean): Promise<Probe> {
+/** Asks `host` whether the gateway at `url` is ready. Only a gateway's own words count, because a proxy may answer 200 with any page. */
+export async function isServing(url: string, host: string): Promise<boolean> {
+  const addresses = await addressesOf(host);
+  if (addresses.length === 0) return false;
+  return new Promise((resolve) => {
+    const sent = send(`${url}readyz`, connectingTo(addresses));
+    sent.on('error', () => {}).on('close', () => resolve(false));
+    sent.on('response', (answer) =>
+      answer
+        .on('error', () => {})
+        .once('data', (bytes) => {
+          resolve(answer.statusCode === 200 && String(bytes) === 'serving\n');
+          sent.destroy();
+        }),
+    );
+  });
+}
+
+function connectingTo(addresses: readonly string[]) {
   const all = addresses.map((address) => ({ address, family: isIPv6(address) ? 6 : 4 }));
   const lookup: LookupFunction = (_name, _options, found) => setImmediate(found, null, all);
-  const options = { lookup, autoSelectFamily: true };
-  const { status, error, certificate } = await request(url, 'readyz', options);
+  return { lookup, autoSelectFamily: true };
+}
+
+async function probeReady(url: string, addresses: readonly string[], isLocal: boolean): Promise<Probe> {
+  const { status, error, certificate } = await request(url, 'readyz', connectingTo(addresses));
   return { url, isLocal, status, error, certificate };
 }
 
@@ -103,8 +124,12 @@ function probeIrc({ gateway }: ClusterConfig): readonly Promise<Probe>[] {
   return [certificate.then((found) => ({ url, isLocal: true, status: 0, error: '', certificate: found }))];
 }
 
-function request(url: string, path: string, more: RequestOptions): Promise<WebProbe> {
+function send(url: string, more: RequestOptions): ClientRequest {
   const options = { ...more, agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
+  return (url.startsWith('https:') ? overHttps : overHttp)(url, options).end();
+}
+
+function request(url: string, path: string, more: RequestOptions): Promise<WebProbe> {
   return new Promise((resolve) => {
     // A proxy whose gateway is down may present its certificate, and then never respond.
     let tls: ReturnType<typeof certificateOf> | undefined;
@@ -112,7 +137,7 @@ function request(url: string, path: string, more: RequestOptions): Promise<WebPr
       resolve({ url, status, error, ...tls });
       sent.destroy();
     };
-    const sent = (url.startsWith('https:') ? overHttps : overHttp)(url + path, options)
+    const sent = send(url + path, more)
       .on('socket', (socket) =>
         socket.once('secureConnect', () => {
           tls = certificateOf(socket as TLSSocket);
@@ -123,8 +148,7 @@ function request(url: string, path: string, more: RequestOptions): Promise<WebPr
         done(statusCode);
       })
       .on('response', (answer) => done(answer.on('error', () => {}).statusCode))
-      .on('error', ({ code = 'error' }: NodeJS.ErrnoException) => done(0, code === 'ABORT_ERR' ? 'timeout' : code))
-      .end();
+      .on('error', ({ code = 'error' }: NodeJS.ErrnoException) => done(0, code === 'ABORT_ERR' ? 'timeout' : code));
   });
 }
 
