@@ -66,6 +66,8 @@ export class Standby {
   /** When this host last served and last failed to, and when any host was last ready, on the monotonic clock. */
   private last: { servingMs: number; failingMs: number; readyMs: number };
   private probeAtMs = 0;
+  /** Whether the last probe of this outage has found no other host ready. A short delay can pass between two probes. */
+  private isAlone = false;
   private mustAskAgain = false;
   private saved = { confirmedAt: 0, atMs: Number.NEGATIVE_INFINITY, isOutdated: false };
   /** The requests to the servers that have no answer yet. */
@@ -144,6 +146,7 @@ export class Standby {
     if (this.options.file.wasRemoved?.()) this.forget();
     if (isServing()) {
       this.last.servingMs = nowMs;
+      this.isAlone = false;
       if (!this.asking.has('list')) this.onListChanged();
       const isSteady = nowMs - this.last.failingMs >= STEADY_MS;
       if (isSteady) this.last.readyMs = nowMs;
@@ -155,7 +158,7 @@ export class Standby {
       this.outage ??= Outage.begin(Math.round(machine.clock.wallMs()));
       this.noteWaiting();
       if (nowMs >= this.probeAtMs) void this.probe();
-      if (nowMs - this.last.readyMs >= delayMs) this.page(this.outage, this.list);
+      if (this.isAlone && nowMs - this.last.readyMs >= delayMs) this.page(this.outage, this.list);
     }
     this.deliveries.tick();
     if (this.saved.isOutdated && nowMs - this.saved.atMs >= SAVE_MS) this.save();
@@ -190,6 +193,7 @@ export class Standby {
     const askedMs = machine.clock.monotonicMs();
     const isReady = await isAnyHostReady();
     this.probeAtMs = askedMs + PROBE_MS;
+    this.isAlone = !isReady;
     // This host's own answer does not count, because a majority that lasts only a moment must not restart the wait.
     if (!isReady || this.last.servingMs >= askedMs || this.options.isServing()) return;
     this.last.readyMs = askedMs;
