@@ -24,7 +24,7 @@ export const TOUR: readonly (readonly [shown: RegExp, keys: string])[] = [
   [/▸ server \d wiped .*Press F8 to bring server \d back with an empty disk/s, KEYS.restart],
   [/all 3 servers are up.*press F5 twice/s, KEYS.kill + KEYS.kill],
   [/Reconnecting.*Type a message/s, `${WAITING_MESSAGE}\r`],
-  [/Your message waits.*1 not confirmed/s, KEYS.restart],
+  [/Your phone rings: "The chat is down at localhost".*Your message waits.*1 not confirmed/s, KEYS.restart],
   [/2 of 3 servers are up.*what has waited arrives once/s, KEYS.restart],
   [/all 3 servers are up.*▸ balancer \d up, you/s, KEYS.kill],
   [/balancer \d up, you.*Nothing was lost.*Next, freeze/s, ''],

@@ -7,6 +7,7 @@ import { unconfirmedIn } from '../../terminal/view/status';
 import type { Demo } from '../../terminal/window';
 import { currentEscalation } from '../../ui/escalations';
 import { nextHint } from './hints';
+import type { Phone } from './phone';
 import type { DemoProcesses } from './processes';
 import { summaryOf } from './summary';
 import { Tally } from './tally';
@@ -50,6 +51,7 @@ export class DemoControls implements Demo {
   constructor(
     private readonly processes: DemoProcesses,
     private readonly names: readonly string[],
+    private readonly phone: Pick<Phone, 'page'>,
     setUp: (user: string) => Promise<(tally: Tally) => Promise<unknown>>,
   ) {
     const onError = ({ message }: Error) => {
@@ -91,7 +93,7 @@ export class DemoControls implements Demo {
     if (!this.state || !report || !this.showsHints) return '';
     const isWaiting = unconfirmedIn(this.state.chat) > 0;
     const isPaged = currentEscalation(this.state.chat)?.message?.alert !== undefined;
-    const situation = { report, faults: this.processes.faults, isWaiting, isPaged, summary: this.summary };
+    const situation = { report, faults: this.processes.faults, isWaiting, isPaged, page: this.phone.page, summary: this.summary };
     const { step, hint } = nextHint(this.step, situation);
     const [text, target] = hint;
     if (target && (target !== this.suggested || step !== this.step)) this.selected = this.suggested = target;

@@ -14,19 +14,23 @@ import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { type ChatFlags, chat, settingsOf } from '../chat/chat';
 import { signerFor } from '../chat/identity';
+import { targetOf } from '../chat/target';
+import { withUserSession } from '../chat/user-session';
 import { configOf, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { rescue } from '../common/rescue';
 import { init } from '../install/init';
 import { connectBots, conversation, monitor, talk } from './bots';
 import { DemoControls } from './controls';
+import { STANDBY_MS } from './hints';
+import { Phone } from './phone';
 import { DemoProcesses } from './processes';
 
 /** The demo invites the user to kill a server. With three servers, the other two still form a majority. */
 const SERVERS = ['server 1', 'server 2', 'server 3'];
 const BALANCERS = ['balancer 1', 'balancer 2'];
-/** Two ports for each server and balancer, and a last one for the web app. */
-const PORTS = 2 * (SERVERS.length + BALANCERS.length) + 1;
+/** Two ports for each server and balancer, one for the user's phone, and a last one for the web app. */
+const PORTS = 2 * (SERVERS.length + BALANCERS.length) + 2;
 /** This range is below Linux's ephemeral ports, so that an outgoing connection cannot take a server's port. */
 const FIRST_PORT = 20_000;
 const LAST_PORT = 32_000;
@@ -47,7 +51,10 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     const admin = keyText(signerFor({ identity }).key);
     await init({ servers: SERVERS.length, balancers: BALANCERS.length, basePort, out: folder, open: true, admin });
     const config = path.join(folder, 'cluster.json');
-    await writeFile(config, JSON.stringify({ ...JSON.parse(await readFile(config, 'utf8')), maxBackupAgeHours: 0 }));
+    const phonePort = basePort + PORTS - 2;
+    const pagers = { webhook: { url: `http://127.0.0.1:${phonePort}/` } };
+    const settings = { maxBackupAgeHours: 0, pagers, timeouts: { standbyMs: STANDBY_MS } };
+    await writeFile(config, JSON.stringify({ ...JSON.parse(await readFile(config, 'utf8')), ...settings }));
     for (const name of ['balancer 1', ...SERVERS]) processes.start(name);
     // Pass the balancers' addresses explicitly, so that the client saves nothing about this cluster in the user's home
     // folder.
@@ -63,14 +70,16 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
     const visitor = { nick: fold(nick) === 'web' ? 'www' : 'web', code: newCode('invite', thisMachine) };
     const link = linkOf(url, { join: visitor.code, nick: visitor.nick });
+    const phone = new Phone(configOf({ config }), phonePort);
     // Start the bots and the gateway only after the user has joined. The first client is assigned to the leader, so the
     // user sees a failover when the leader is killed.
-    const controls = new DemoControls(processes, [...SERVERS, ...BALANCERS], async (user) => {
+    const controls = new DemoControls(processes, [...SERVERS, ...BALANCERS], phone, async (user) => {
       processes.start('balancer 2');
       processes.start('gateway', ['--port', '0', '--web-port', webPort, '--connect', connect]);
       const [bots] = await Promise.all([
         connectBots({ config, connect }, room, user),
         rescue(configOf({ config }), visitor),
+        withUserSession(targetOf(chatFlags), chatFlags, 'command', (session) => phone.setUp(session)),
       ]);
       return (tally) =>
         Promise.all([talk(bots, room, conversation(user, link), tally), monitor(bots, room, user, processes.faults)]);

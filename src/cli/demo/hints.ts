@@ -5,6 +5,10 @@
 import type { ClusterEvent } from '../../client/session/events';
 import { isInStep } from '../../client/text/cluster';
 import type { DemoPanel } from '../../terminal/state/state';
+import type { Phone } from './phone';
+
+/** How long the demo's gateway waits before it pages by itself, in place of two minutes. */
+export const STANDBY_MS = 2000;
 
 export interface Situation {
   readonly report: ClusterEvent;
@@ -13,6 +17,8 @@ export interface Situation {
   readonly isWaiting: boolean;
   /** Whether an alert is paging the user. */
   readonly isPaged: boolean;
+  /** The page with which the user's phone rings. */
+  readonly page?: Phone['page'];
   /** What has happened so far, which the last hint shows. */
   readonly summary: readonly string[];
 }
@@ -68,8 +74,12 @@ const post: Step = ({ isWaiting }, down) =>
     ? undefined
     : ['One of three is no majority, so nothing is confirmed. Type a message, and press Enter.'];
 
-const restoreMajority: Step = ({ isWaiting }, down) => {
-  if (down.length >= 2) return [`Your message waits, and so do the bots. Press F8 to restart ${down[0]}.`, down[0]];
+const restoreMajority: Step = ({ isWaiting, page }, down) => {
+  const paging = page
+    ? `Your phone rings: "${page.title}". The gateway pages by itself, here after ${STANDBY_MS / 1000} s instead of 2 minutes.`
+    : 'Paging needs no majority, so your phone is about to ring.';
+  if (down.length >= 2)
+    return [`${paging}\nYour message waits, and so do the bots. Press F8 to restart ${down[0]}.`, down[0]];
   return isWaiting ? ['Two servers are a majority again, as soon as they have a leader.'] : undefined;
 };
 

@@ -32,7 +32,7 @@ export function readMailPassword(config: Pick<ClusterConfig, 'keys' | 'mail'>): 
 }
 
 /** The path of a pager service's secret; undefined if the secret is optional and the file does not exist. */
-function pagerSecretFile({ keys }: ClusterConfig, service: PagerService): string | undefined {
+export function pagerSecretFile({ keys }: ClusterConfig, service: PagerService): string | undefined {
   const { secretFile, isSecretOptional } = PAGER_SERVICES[service];
   const file = path.join(keys, secretFile);
   return isSecretOptional && !existsSync(file) ? undefined : file;
