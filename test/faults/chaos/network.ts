@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { run } from './tools';
 
-const ROUTER = '10.0.0.1';
+export const ROUTER = '10.0.0.1';
 
 export type Heal = () => Promise<unknown>;
 
@@ -47,9 +47,9 @@ export class Network {
     return ['ip', 'netns', 'exec', host];
   }
 
-  /** Drops all packets from some hosts to others. */
-  cut(from: readonly string[], to: readonly string[]): Promise<Heal> {
-    return addRules(this.between(from, to).map((packets) => `${packets} blackhole`));
+  /** Drops all packets from some hosts to others, or only those to a range of `ports`, such as `7400-7403`. */
+  cut(from: readonly string[], to: readonly string[], ports?: string): Promise<Heal> {
+    return addRules(this.between(from, to).map((packets) => `${packets}${ports ? ` dport ${ports}` : ''} blackhole`));
   }
 
   /** Routes all packets between a host and the others through the `badlink` program, whose `option` sets a delay or a loss rate. */

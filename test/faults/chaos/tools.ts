@@ -14,12 +14,20 @@ export const PATIENCE_S = 120;
 /** Why each tool is unavailable here; undefined if it is available. */
 export type Lacks = Readonly<Record<'namespaces' | 'badlink' | 'porcupine', string | undefined>>;
 
-/** Checks which tools work on this machine, and builds the Go programs into the folder. */
-export function prepareTools(folder: string): Lacks {
-  const inNamespaces = (script: string) => failureOf('unshare', [...OWN_NAMESPACES, 'sh', '-ec', script]);
+function inNamespaces(script: string): string | undefined {
+  return failureOf('unshare', [...OWN_NAMESPACES, 'sh', '-ec', script]);
+}
+
+/** Why hosts cannot have network namespaces on this machine; undefined if they can. */
+export function whyNoNamespaces(): string | undefined {
   const trial = `mount -t tmpfs run /run; ip netns add one; ip link add name one type veth; ip rule add blackhole
     echo 1 >/proc/sys/net/ipv4/ip_forward`;
-  const namespaces = process.getuid?.() === 0 ? inNamespaces(trial) : 'it needs root';
+  return process.getuid?.() === 0 ? inNamespaces(trial) : 'it needs root';
+}
+
+/** Checks which tools work on this machine, and builds the Go programs into the folder. */
+export function prepareTools(folder: string): Lacks {
+  const namespaces = whyNoNamespaces();
   return {
     namespaces,
     badlink: namespaces ?? inNamespaces('ip tuntap add mode tun') ?? buildGo('badlink', folder),

@@ -174,10 +174,10 @@ const UNUSED_HASH = `$2a$10$${'a'.repeat(53)}`;
  * Starts a real ntfy server, on which everybody may read and only `NTFY_TOKEN` may write, as in docs/how-to/pagers.md.
  * @param topics the pattern of the topics to which the token may write
  */
-export async function startNtfy(topics = '*', flags: readonly string[] = []) {
+export async function startNtfy(topics = '*', flags: readonly string[] = [], host = '127.0.0.1') {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'synod-ntfy-'));
   closedLater({ close: () => rmSync(folder, { recursive: true }) });
-  const address = `127.0.0.1:${await freePorts(1)}`;
+  const address = `${host}:${await freePorts(1)}`;
   const url = `http://${address}`;
   startProgram('ntfy', [
     ...['serve', '--listen-http', address, '--auth-file', `${folder}/users.db`, '--auth-default-access', 'read-only'],

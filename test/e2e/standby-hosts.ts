@@ -1,0 +1,187 @@
+/**
+ * Paging without a majority (ADR 104), with three hosts under `synod run`, a real Alertmanager and a real ntfy. standby.test.ts starts
+ * this file in private namespaces. The hosts do not trust each other's certificate, as with a local CA.
+ */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { InvitedEvent } from '../../src/client/session/events';
+import { Network, ROUTER } from '../faults/chaos/network';
+import { run } from '../faults/chaos/tools';
+import { synod } from '../support/harness/cluster';
+import { BIN } from '../support/harness/constants';
+import { NTFY_TOKEN, type NtfyEvent, startNtfy } from '../support/harness/pager-services';
+import { closeAll, startProgram } from '../support/harness/programs';
+import { openSession } from '../support/harness/session';
+import { until } from '../support/harness/until';
+import { personKey } from '../support/people';
+
+const STANDBY_MS = 3000;
+const HOSTS = ['10.1.0.1', '10.1.0.2', '10.1.0.3'] as const;
+const [A, B, C] = HOSTS;
+const CLUSTER_PORTS = '7400-7499';
+const CERT = process.env.SSL_CERT_FILE ?? '';
+const FOLDER = path.join(path.dirname(CERT), 'chat');
+const ALERTMANAGER = '127.0.0.1:9093';
+
+const originOf = (host: string) => `https://${host}:6680`;
+const buttonOf = (event?: NtfyEvent) => event?.actions?.find(({ action }) => action === 'http')?.url ?? '';
+const post = (url: string, json?: object) =>
+  fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(json ?? {}) });
+const readiness = async (host: string) => (await fetch(`${originOf(host)}/readyz`).catch(() => {}))?.status;
+
+let network: Network;
+let events: readonly NtfyEvent[];
+let secret: string;
+const logs: (() => string)[] = [];
+
+function start(host: string): void {
+  const [ip = '', ...enter] = network.enter(host);
+  const { NODE_EXTRA_CA_CERTS, SSL_CERT_FILE, ...env } = process.env;
+  const { output } = startProgram(ip, [...enter, process.execPath, BIN, 'run', '--config', `${FOLDER}/${host}`], env);
+  logs.push(() => `--- ${host}\n${output().slice(-2000)}`);
+}
+
+/** Kills all processes of a host at once, as a power cut does. */
+async function kill(host: string): Promise<void> {
+  await run('sh', ['-c', `while pids=$(ip netns pids ${host}); [ "$pids" ]; do kill -9 $pids; done; true`]);
+}
+
+async function untilReady(...hosts: readonly string[]): Promise<void> {
+  for (const host of hosts) await until(`${host} is ready`, async () => (await readiness(host)) === 200);
+}
+
+/** Waits for a notification that has all these words, among those after the first `from`. */
+async function notification(from: number, ...words: readonly string[]): Promise<NtfyEvent | undefined> {
+  const find = () => events.slice(from).find((one) => words.every((word) => JSON.stringify(one).includes(word)));
+  await until(`a notification with ${words.join(', ')}`, () => find() !== undefined);
+  return find();
+}
+
+async function fire(alertname: string): Promise<void> {
+  const send = () => post(`http://${ALERTMANAGER}/api/v2/alerts`, [{ labels: { alertname, severity: 'critical' } }]);
+  await until('Alertmanager takes the alert', async () => (await send().catch(() => {}))?.ok === true);
+}
+
+async function startHosts(ntfyUrl: string): Promise<void> {
+  const flags = [`--hosts=${HOSTS}`, '--base-port=7400', '--open', `--admin=${personKey(1)}`, `--out=${FOLDER}`];
+  expect(await synod(['init', ...flags, '--url=https://chat.example.org'])).toMatchObject({ status: 0 });
+  for (const host of HOSTS) {
+    expect(await network.add(host)).toBe(host);
+    const file = `${FOLDER}/${host}/cluster.json`;
+    const settings = {
+      url: 'https://chat.example.org:6680',
+      gateway: { host: '0.0.0.0', webPort: 6680, tlsCert: CERT, tlsKey: CERT.replace(/cert\.pem$/, 'key.pem') },
+      pagers: { ntfy: { url: ntfyUrl } },
+      timeouts: { standbyMs: STANDBY_MS },
+    };
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...settings }));
+    writeFileSync(`${FOLDER}/${host}/keys/ntfy.token`, NTFY_TOKEN, { mode: 0o600 });
+    start(host);
+  }
+  await untilReady(...HOSTS);
+}
+
+/** Puts Ann on call for a new webhook. @returns its secret */
+async function putOnCall(): Promise<string> {
+  const { session: ann, close } = openSession(`${FOLDER}/cluster.json`, 1, { nick: 'ann' });
+  const status = async () => (await ann.query('pagers', {}))?.[0]?.status;
+  await until('ntfy is offered', async () => (await status()) !== undefined);
+  await ann.post({ type: 'set-pager', service: 'ntfy', address: 'ann' });
+  const { pathname } = new URL(buttonOf(await notification(0, 'Test')));
+  await until('the test page is acknowledged', async () => (await post(originOf(A) + pathname)).ok);
+  await until('the pager is confirmed', async () => (await status()) === 'ready');
+  await ann.post({ type: 'join', room: 'lobby' });
+  const added = await ann.invite({ type: 'add-webhook', nick: 'alerts', room: 'lobby', renew: false });
+  await ann.post({ type: 'set-group', group: 'oncall', nicks: ['ann'] });
+  await ann.post({ type: 'set-alert-group', nick: 'alerts', group: 'oncall', severity: 'critical' });
+  await close();
+  return path.basename((added as InvitedEvent).link ?? '');
+}
+
+function startAlertmanager(): void {
+  const example = readFileSync(path.join(__dirname, '../../examples/alertmanager.yml'), 'utf8')
+    .replace(/https:\/\/([abc])\.example\.org/g, (_, name) => originOf(HOSTS['abc'.indexOf(name)] ?? ''))
+    .replaceAll('ALERTS_SECRET', secret)
+    .replace(/group_wait: \w+/g, 'group_wait: 0s');
+  const folder = `${FOLDER}/alertmanager`;
+  mkdirSync(folder);
+  writeFileSync(`${folder}/config.yml`, example);
+  const flags = [`--config.file=${folder}/config.yml`, `--storage.path=${folder}`, '--cluster.listen-address='];
+  startProgram('alertmanager', [...flags, `--web.listen-address=${ALERTMANAGER}`]);
+}
+
+async function killTwoHosts(): Promise<void> {
+  const from = events.length;
+  await Promise.all([B, C].map(kill));
+  await notification(from, `The chat is down at ${A}`);
+  const alerts = [{ status: 'firing', fingerprint: '1', labels: { alertname: 'Forged', severity: 'critical' } }];
+  const wrongSecret = secret.slice(0, -8) + [...secret.slice(-8)].map((one) => (one === 'a' ? 'b' : 'a')).join('');
+  const forged = post(`${originOf(A)}/hooks/${wrongSecret}`, { version: '4', groupKey: '1', status: 'firing', alerts });
+  await fire('DiskFull');
+  const page = await notification(from, 'Not stored', 'DiskFull');
+  expect(page).toMatchObject({ priority: 5 });
+  expect(new URL(buttonOf(page)).origin).toBe(originOf(A));
+  expect((await post(buttonOf(page))).status).toBe(200);
+  await notification(from, 'message_clear', page?.sequence_id ?? '');
+  [B, C].forEach(start);
+  await notification(from, 'The chat is back', A);
+  expect((await forged).ok).toBe(false);
+  expect(JSON.stringify(events)).not.toContain('Forged');
+  await untilReady(...HOSTS);
+}
+
+async function gapMessages(): Promise<readonly string[]> {
+  const { stdout } = await synod(['history', '--config', `${FOLDER}/cluster.json`, '--room', 'lobby']);
+  return stdout.split('The chat is back.').slice(1);
+}
+
+/** Host C reaches no server of the others, but still their gateways. The message about the earlier gap is posted meanwhile. */
+async function cutOffOneGateway(): Promise<void> {
+  await Promise.all([network.cut([C], [A, B], CLUSTER_PORTS), network.cut([A, B], [C], CLUSTER_PORTS)]);
+  await until(`${C} has lost its majority`, async () => (await readiness(C)) === 503);
+  await untilReady(A, B);
+  const from = events.length;
+  await sleep(3 * STANDBY_MS);
+  await until('the message about the gap', async () => (await gapMessages()).length > 0);
+  expect(await gapMessages()).toEqual([expect.stringMatching(/10\.1\.0\.1.* reached no majority.*DiskFull/s)]);
+  expect(events.slice(from).filter(({ message }) => message?.includes('has reached no majority'))).toEqual([]);
+}
+
+async function cutOffAllHosts(): Promise<void> {
+  const from = events.length;
+  for (const host of HOSTS) await network.cut([host], HOSTS);
+  for (const host of HOSTS) await notification(from, `${host} has reached no majority`);
+  await fire('NoReplica');
+  for (const host of HOSTS) await notification(from, 'Not stored', 'NoReplica', originOf(host));
+}
+
+async function startOneHostAlone(): Promise<void> {
+  await Promise.all(HOSTS.map(kill));
+  const from = events.length;
+  start(B);
+  await fire('NoPower');
+  await notification(from, 'Not stored', 'NoPower', originOf(B));
+}
+
+afterAll(closeAll);
+
+test('a host pages by itself exactly while no host has a majority', async () => {
+  network = await Network.create('');
+  const ntfy = await startNtfy('*', [], ROUTER);
+  events = await ntfy.subscribe('ann');
+  try {
+    await startHosts(ntfy.url);
+    secret = await putOnCall();
+    startAlertmanager();
+    // Each gateway asks for the list every second, and nothing outside shows when it has the one with the webhook.
+    await sleep(2000);
+    await killTwoHosts();
+    await cutOffOneGateway();
+    await cutOffAllHosts();
+    await startOneHostAlone();
+  } catch (error) {
+    process.stderr.write(`${logs.map((log) => log()).join('\n')}\n${JSON.stringify(events, null, 1)}\n`);
+    throw error;
+  }
+}, 230_000);
