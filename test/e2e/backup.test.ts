@@ -107,7 +107,9 @@ test('an imported user claims their nick with an invitation, and an export has o
   const old = { type: 'message', room: 'lobby', time: '2019-10-01T09:30:00+02:00', nick: 'dora', text: 'long ago' };
   writeFileSync(at('old.jsonl'), `{"type":"person","nick":"dora"}\n${JSON.stringify(old)}\n`);
   await run(cluster, 'import', at('old.jsonl'), '--out', at('imported'));
+  writeFileSync(at('server-1.standby'), 'the list of an earlier chat');
   await run(cluster, 'restore', at('imported'));
+  expect(readdirSync(cluster.folder)).not.toContain('server-1.standby');
   cluster.startAll();
   await cluster.untilServing();
   const [, code = ''] = /join=(\w+)/.exec(await run(cluster, 'invite', 'dora')) ?? [];
@@ -198,7 +200,9 @@ test('a Slack import overwrites existing data only with --replace; invitations t
   // A terminal that has signed in with a link has a separate key for this chat, besides its default key. The import must give the admin's
   // account to that separate key.
   makeIdentityForLink(targetOf({ config: cluster.config }), identityFile(), 'CODE');
+  writeFileSync(at('server-1.standby'), 'the list of the replaced chat');
   expect(await synod([...command, '--replace'])).toMatchObject({ status: 0 });
+  expect(readdirSync(cluster.folder)).not.toContain('server-1.standby');
   expect(readdirSync(cluster.folder).join()).toContain('.before-import-');
   expect(statSync(at('invitations.csv')).mode & 0o777).toBe(0o600);
 

@@ -63,6 +63,13 @@ async function fire(alertname: string): Promise<void> {
   await until('Alertmanager takes the alert', async () => (await send().catch(() => {}))?.ok === true);
 }
 
+/** Sends an alert to host A as a monitor does that tries only once. */
+function triggerOnce(key: string, summary: string, signal: AbortSignal | null = null): Promise<Response> {
+  const payload = { summary, severity: 'critical', source: 'shop' };
+  const body = JSON.stringify({ routing_key: key, event_action: 'trigger', dedup_key: summary, payload });
+  return fetch(`${originOf(A)}/v2/enqueue`, { method: 'POST', body, signal });
+}
+
 async function startHosts(ntfyUrl: string): Promise<void> {
   const flags = [`--hosts=${HOSTS}`, '--base-port=7400', '--open', `--admin=${personKey(1)}`, `--out=${FOLDER}`];
   expect(await synod(['init', ...flags, '--url=https://chat.example.org'])).toMatchObject({ status: 0 });
@@ -115,9 +122,14 @@ async function killTwoHosts(): Promise<void> {
   const from = events.length;
   await Promise.all([B, C].map(kill));
   await notification(from, `The chat is down at ${A}`);
-  const alerts = [{ status: 'firing', fingerprint: '1', labels: { alertname: 'Forged', severity: 'critical' } }];
-  const wrongSecret = secret.slice(0, -8) + [...secret.slice(-8)].map((one) => (one === 'a' ? 'b' : 'a')).join('');
-  const forged = post(`${originOf(A)}/hooks/${wrongSecret}`, { version: '4', groupKey: '1', status: 'firing', alerts });
+  const wrongSecret = secret.replace(/.(?=.{8}$)/, (one) => (one === 'a' ? 'b' : 'a'));
+  const forged = triggerOnce(wrongSecret, 'Forged');
+  // A request is held for a while, and stored if the majority returns in that time. So this monitor gives up before that.
+  const patience = new AbortController();
+  const refused = triggerOnce(secret, 'ShopDown', patience.signal).catch(() => {});
+  await notification(from, 'Not stored', 'ShopDown');
+  patience.abort();
+  await refused;
   await fire('DiskFull');
   const page = await notification(from, 'Not stored', 'DiskFull');
   expect(page).toMatchObject({ priority: 5 });
@@ -144,7 +156,9 @@ async function cutOffOneGateway(): Promise<void> {
   const from = events.length;
   await sleep(3 * STANDBY_MS);
   await until('the message about the gap', async () => (await gapMessages()).length > 0);
-  expect(await gapMessages()).toEqual([expect.stringMatching(/10\.1\.0\.1.* reached no majority.*DiskFull/s)]);
+  expect(await gapMessages()).toEqual([
+    expect.stringMatching(/10\.1\.0\.1.* reached no majority.*ShopDown`: not stored/s),
+  ]);
   expect(events.slice(from).filter(({ message }) => message?.includes('has reached no majority'))).toEqual([]);
 }
 
@@ -164,7 +178,7 @@ async function startOneHostAlone(): Promise<void> {
   await notification(from, 'Not stored', 'NoPower', originOf(B));
 }
 
-afterAll(closeAll);
+afterAll(() => Promise.all(HOSTS.map(kill)).then(closeAll));
 
 test('a host pages by itself exactly while no host has a majority', async () => {
   network = await Network.create('');

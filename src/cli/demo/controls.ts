@@ -93,7 +93,14 @@ export class DemoControls implements Demo {
     if (!this.state || !report || !this.showsHints) return '';
     const isWaiting = unconfirmedIn(this.state.chat) > 0;
     const isPaged = currentEscalation(this.state.chat)?.message?.alert !== undefined;
-    const situation = { report, faults: this.processes.faults, isWaiting, isPaged, page: this.phone.page, summary: this.summary };
+    const situation = {
+      report,
+      faults: this.processes.faults,
+      isWaiting,
+      isPaged,
+      page: this.phone.page,
+      summary: this.summary,
+    };
     const { step, hint } = nextHint(this.step, situation);
     const [text, target] = hint;
     if (target && (target !== this.suggested || step !== this.step)) this.selected = this.suggested = target;
