@@ -124,7 +124,7 @@ async function killTwoHosts(): Promise<void> {
   await notification(from, `The chat is down at ${A}`);
   const wrongSecret = secret.replace(/.(?=.{8}$)/, (one) => (one === 'a' ? 'b' : 'a'));
   const forged = triggerOnce(wrongSecret, 'Forged');
-  // A request is held for a while, and stored if the majority returns in that time. So this monitor gives up before that.
+  // A request is held for a while, and succeeds if the majority returns in that time. So this monitor gives up before that.
   const patience = new AbortController();
   const refused = triggerOnce(secret, 'ShopDown', patience.signal).catch(() => {});
   await notification(from, 'Not stored', 'ShopDown');
@@ -157,7 +157,7 @@ async function cutOffOneGateway(): Promise<void> {
   await sleep(3 * STANDBY_MS);
   await until('the message about the gap', async () => (await gapMessages()).length > 0);
   expect(await gapMessages()).toEqual([
-    expect.stringMatching(/10\.1\.0\.1.* reached no majority.*ShopDown`: not stored/s),
+    expect.stringMatching(/10\.1\.0\.1.* reached no majority.*Refused alerts of.*ShopDown/s),
   ]);
   expect(events.slice(from).filter(({ message }) => message?.includes('has reached no majority'))).toEqual([]);
 }
