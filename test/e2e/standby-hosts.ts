@@ -64,10 +64,10 @@ async function fire(alertname: string): Promise<void> {
 }
 
 /** Sends an alert to host A as a monitor does that tries only once. */
-function triggerOnce(key: string, summary: string, signal: AbortSignal | null = null): Promise<Response> {
+function triggerOnce(key: string, summary: string): Promise<Response> {
   const payload = { summary, severity: 'critical', source: 'shop' };
   const body = JSON.stringify({ routing_key: key, event_action: 'trigger', dedup_key: summary, payload });
-  return fetch(`${originOf(A)}/v2/enqueue`, { method: 'POST', body, signal });
+  return fetch(`${originOf(A)}/v2/enqueue`, { method: 'POST', body });
 }
 
 async function startHosts(ntfyUrl: string): Promise<void> {
@@ -124,21 +124,18 @@ async function killTwoHosts(): Promise<void> {
   await notification(from, `The chat is down at ${A}`);
   const wrongSecret = secret.replace(/.(?=.{8}$)/, (one) => (one === 'a' ? 'b' : 'a'));
   const forged = triggerOnce(wrongSecret, 'Forged');
-  // A request is held for a while, and succeeds if the majority returns in that time. So this monitor gives up before that.
-  const patience = new AbortController();
-  const refused = triggerOnce(secret, 'ShopDown', patience.signal).catch(() => {});
+  const refused = triggerOnce(secret, 'ShopDown');
   await notification(from, 'Not stored', 'ShopDown');
-  patience.abort();
-  await refused;
   await fire('DiskFull');
   const page = await notification(from, 'Not stored', 'DiskFull');
   expect(page).toMatchObject({ priority: 5 });
   expect(new URL(buttonOf(page)).origin).toBe(originOf(A));
   expect((await post(buttonOf(page))).status).toBe(200);
   await notification(from, 'message_clear', page?.sequence_id ?? '');
+  // The requests are held for a while, and would succeed if the majority returned in that time.
+  expect([(await refused).status, (await forged).ok]).toEqual([503, false]);
   [B, C].forEach(start);
   await notification(from, 'The chat is back', A);
-  expect((await forged).ok).toBe(false);
   expect(JSON.stringify(events)).not.toContain('Forged');
   await untilReady(...HOSTS);
 }
