@@ -36,6 +36,8 @@ export interface Outcome {
   readonly detail: string;
   /** Set if the page can be acknowledged in the service's own app: what `isAcknowledged` must ask about. */
   readonly receipt?: string;
+  /** Set if `check` fails too for as long as this failure lasts, so that a check that passes shows its end. */
+  readonly isSeenByCheck?: boolean;
   /** The positions of the withdrawn notifications that this attempt has dealt with, if that is not all of them. */
   readonly ended?: readonly number[];
 }
@@ -50,6 +52,8 @@ export interface Channel {
   send(notification: Notification, signal: AbortSignal): Promise<Outcome>;
   /** Finds out whether the service can be used, without notifying anybody. @returns why it cannot, or '' */
   check?(): Promise<string>;
+  /** Whether so little is left of the service's quota that it must be kept for the pages of trusted webhooks. */
+  isLowOnQuota?(): boolean;
   /** Asks the service whether a page was acknowledged in its app. It is called at most every five seconds for one receipt. */
   isAcknowledged?(receipt: string): Promise<boolean>;
 }

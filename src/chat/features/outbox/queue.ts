@@ -35,7 +35,7 @@ export const MAX_RETRY_MS = 10 * 60_000;
 /** The longest backoff while a page waits to be sent, and for a pager, which may ring until it is told that a page is over. */
 const MAX_PAGE_RETRY_MS = 30_000;
 /**
- * After this many consecutive failures, which take about a day, a contact method's pending notifications are dropped.
+ * After this many consecutive failures, which take about a day unless a page is waiting, a contact method's pending notifications are dropped.
  */
 const MAX_FAILURES = 150;
 
@@ -134,7 +134,7 @@ export function movePages(
 }
 
 /** Whether a notification is an unsent page of Synod or of a trusted webhook. No other message may displace it (ADR 100). */
-export function isTrustedPage(state: ChatState, notification: QueuedNotification): boolean {
+export function isTrustedPage(state: ChatState, notification: MessageId & { readonly isShown: boolean }): boolean {
   const [card] = notification.isShown ? [] : state.table(PagingCards).ofMessage(notification);
   if (card?.paged?.carrier !== notification.index || card.unowned === 0) return false;
   return card.author === 0 || trustedGroupOf(state, card.author) !== undefined;
