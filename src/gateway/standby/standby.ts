@@ -41,8 +41,8 @@ export interface StandbyOptions extends DeliveryOptions {
   readonly isAnyHostReady: () => Promise<boolean>;
   /** The gateway's own session; undefined while it has none, or until all servers are upgraded. */
   readonly session: () => Pick<ChatSession, 'query' | 'post'> | undefined;
-  /** Neither method throws. */
-  readonly file: { load(): Saved | undefined; save(saved: Saved): void };
+  /** No method throws. `wasRemoved` is true once after somebody else has deleted the file, as a restore does. */
+  readonly file: { load(): Saved | undefined; save(saved: Saved): void; wasRemoved?(): boolean };
   readonly chatUrl: () => string;
   /** Returns the URL at which this host takes the answer to a page. */
   readonly urlOf: (link: StandbyLink) => string;
@@ -66,6 +66,8 @@ export class Standby {
   /** When this host last served and last failed to, and when any host was last ready, on the monotonic clock. */
   private last: { servingMs: number; failingMs: number; readyMs: number };
   private probeAtMs = 0;
+  /** Whether the last probe of this outage has found no other host ready. A short delay can pass between two probes. */
+  private isAlone = false;
   private mustAskAgain = false;
   private saved = { confirmedAt: 0, atMs: Number.NEGATIVE_INFINITY, isOutdated: false };
   /** The requests to the servers that have no answer yet. */
@@ -145,8 +147,10 @@ export class Standby {
   private tick(): void {
     const { isServing, machine, delayMs } = this.options;
     const nowMs = machine.clock.monotonicMs();
+    if (this.options.file.wasRemoved?.()) this.forget();
     if (isServing()) {
       this.last.servingMs = nowMs;
+      this.isAlone = false;
       if (!this.asking.has('list')) this.onListChanged();
       const isSteady = nowMs - this.last.failingMs >= STEADY_MS;
       if (isSteady) this.last.readyMs = nowMs;
@@ -161,10 +165,16 @@ export class Standby {
       this.outage ??= Outage.begin(Math.round(machine.clock.wallMs()));
       this.noteWaiting();
       if (nowMs >= this.probeAtMs) void this.probe();
-      if (nowMs - this.last.readyMs >= delayMs) this.page(this.outage, this.list);
+      if (this.isAlone && nowMs - this.last.readyMs >= delayMs) this.page(this.outage, this.list);
     }
     this.deliveries.tick();
     if (this.saved.isOutdated && nowMs - this.saved.atMs >= SAVE_MS) this.save();
+  }
+
+  /** Drops the list and the outage, because the people and webhooks that they name may be others in the log that comes next. */
+  private forget(): void {
+    this.list = this.outage = undefined;
+    this.deliveries.withdrawAll();
   }
 
   /** Sends a request to the servers, unless one of its kind is still waiting for its answer. */
@@ -190,6 +200,7 @@ export class Standby {
     const askedMs = machine.clock.monotonicMs();
     const isReady = await isAnyHostReady();
     this.probeAtMs = askedMs + PROBE_MS;
+    this.isAlone = !isReady;
     // This host's own answer does not count, because a majority that lasts only a moment must not restart the wait.
     if (!isReady || this.last.servingMs >= askedMs || this.options.isServing()) return;
     // The majority has never seen the alerts that this host has refused, so their page stays until it is answered.
