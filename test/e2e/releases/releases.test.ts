@@ -39,9 +39,15 @@ test('test/e2e/releases/recorded has the files of the latest release', async () 
 
 const linesOf = (text: string) => text.trimEnd().split('\n');
 
+/** The names of fields are not stored, so a field can be renamed. The test knows each such change, so that it notices a swap. */
+function withPresentNames(line: string): string {
+  if (!line.startsWith('table 19 subscribers:')) return line;
+  return line.replace(' subscriptions [', ' methods [').replace(' endpoint text', ' address text');
+}
+
 test.each(VERSIONS)('the commands, events and tables of %s keep their numbers and fields', (version) => {
   const present = new Set(storedLayouts());
-  const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8'));
+  const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8')).map(withPresentNames);
   expect(released.filter((line) => !present.has(line))).toEqual([]);
 });
 

@@ -46,6 +46,7 @@ const NEVER_APPLIED: Readonly<Record<string, string>> = {
   'invite-by-mail': 'there is no mail server',
   'remove-device': 'each person has only one device',
   'resume-device': 'nobody is suspended',
+  'set-pager': 'no gateway offers a pager service',
   'test-notifications': 'no device gets pushes',
 };
 
