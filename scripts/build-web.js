@@ -197,7 +197,19 @@ const SERVER_CONSTANTS = [
   ...['MAIL_TEST_RESULTS', 'MAX_METHODS_OF_ONE', 'PUSH_FAILURES', 'BURST', 'AUTHOR', 'EDIT_COMMAND'],
   ...['FIRST_ENTRIES', 'EVICTED_PART', 'HASH_RANGE', 'ONGOING', 'ANY_NUMBER', 'Padding'],
   // The web app shows a timeline in a dialog, which loads the wording on demand.
-  ...['timelineLines', 'Timeline', 'TimelineEntry', 'FIRST_ENTRIES', 'EVICTED_PART'],
+  ...['timelineLines', 'Timeline', 'TimelineEntry'],
+  // What gateways and servers tell each other about notifications and outages.
+  ...[
+    'StandbyMethod',
+    'StandbyPerson',
+    'StandbyLevel',
+    'StandbyWebhook',
+    'STANDBY_LIST',
+    'GapAlert',
+    'GAP_REPORT',
+    'Gap',
+  ],
+  ...['HostName', 'NotificationKind', 'MAX_ON_CALL'],
 ];
 
 /** The properties of a row of `PAGER_SERVICES` that the web app reads. The `pagers` query gives it everything else. */

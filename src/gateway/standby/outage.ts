@@ -119,10 +119,11 @@ export class Outage {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
         if (state === 'acknowledged' || (!fits && state === 'resolved')) return [];
         const key = fits ? reported : OVERFLOW_KEY;
+        const isKnown = known.has(key);
         const alert = known.get(key) ?? this.newAlert(author, key);
         const title = fits ? titleOf(card?.title ?? card?.text ?? '', label) : 'further alerts';
         const isFiring = state === 'firing';
-        const isBack = isFiring && !alert.isFiring && alert.changedAt > 0;
+        const isBack = isFiring && !alert.isFiring && isKnown;
         const isNewOutage = isBack && wallMs - alert.changedAt >= RETURN_MS;
         const ownedAt = isNewOutage ? undefined : owned.get(reported);
         const isOwned = ownedAt !== undefined && isAtLeast(ownedAt, severity);
@@ -135,8 +136,8 @@ export class Outage {
         if (wouldPage && isNews)
           Object.assign(alert, { revision: ++this.record.revision, severity, isAnswered: false });
         // An alert that has resolved, and returns below the threshold or in a maintenance window, must not resume its page.
-        else if (isBack && !alert.isAnswered) alert.revision = 0;
-        if (isFiring !== alert.isFiring || alert.changedAt === 0) alert.changedAt = Math.round(wallMs);
+        else if (isNewOutage || (isBack && !alert.isAnswered)) Object.assign(alert, { revision: 0, isAnswered: false });
+        if (isFiring !== alert.isFiring || !isKnown) alert.changedAt = Math.round(wallMs);
         return Object.assign(alert, { title: title || alert.title, isFiring, isStored: false });
       }),
     );

@@ -797,20 +797,24 @@ describe("an admin's credential that is limited to the scope `chat`", () => {
     expect(outcomesAs('admin')).toEqual(outcomesAs('member'));
   });
 
-  test.each([...QUERY_KINDS.keys()])('gets the same answer to the query %s as an ordinary member does', (what) => {
-    const hidden = String(world.state.personNamed('hidden')?.number);
-    const answersAs = (role: 'admin' | 'member') => {
-      const context = { state: stateAs(role), ...sender(device, device) };
-      const answers = [...NAMES, hidden].flatMap((name) =>
-        queriesWith(what, name).map((query) => answerQuery(query, context).answer),
-      );
-      // Two differences between the admin's and the member's answers are expected and ignored: a refusal's wording, and the sender's
-      // own role.
-      const rows = answers.map((answer) => ('rows' in answer ? answer.rows : answer.code));
-      return JSON.stringify(rows).replaceAll(/"(admin|mayInvite)":true/g, '"$1":false');
-    };
-    expect(answersAs('admin')).toEqual(answersAs('member'));
-  });
+  // The standby list names the admins, but a server gives it to no person at all.
+  test.each([...QUERY_KINDS.keys()].filter((one) => one !== 'standby-list'))(
+    'gets the same answer to the query %s as an ordinary member does',
+    (what) => {
+      const hidden = String(world.state.personNamed('hidden')?.number);
+      const answersAs = (role: 'admin' | 'member') => {
+        const context = { state: stateAs(role), ...sender(device, device) };
+        const answers = [...NAMES, hidden].flatMap((name) =>
+          queriesWith(what, name).map((query) => answerQuery(query, context).answer),
+        );
+        // Two differences between the admin's and the member's answers are expected and ignored: a refusal's wording, and the sender's
+        // own role.
+        const rows = answers.map((answer) => ('rows' in answer ? answer.rows : answer.code));
+        return JSON.stringify(rows).replaceAll(/"(admin|mayInvite)":true/g, '"$1":false');
+      };
+      expect(answersAs('admin')).toEqual(answersAs('member'));
+    },
+  );
 });
 
 describe('when a request identifies a person by number instead of by nick,', () => {

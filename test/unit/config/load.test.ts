@@ -250,7 +250,7 @@ describe('loading a configuration', () => {
       (config) => {
         config.timeouts = { electionTimeout: 400 };
       },
-      'timeouts.electionTimeout: unknown key, allowed: electionTimeoutMs; did you mean electionTimeoutMs?',
+      'timeouts.electionTimeout: unknown key, allowed: electionTimeoutMs, standbyMs; did you mean electionTimeoutMs?',
     ],
     [
       'an even number of servers',

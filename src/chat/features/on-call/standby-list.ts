@@ -21,7 +21,7 @@ import { Settings } from '../settings/settings';
 import { isPaged, levelsOf, reachesSomebody } from './coverage';
 
 /** These bounds keep the list within one answer. An owned alert that is left out pages again, which is the safe side. */
-const MAX_PEOPLE = 2 * MAX_PAGED;
+const MAX_ON_CALL = 2 * MAX_PAGED;
 const MAX_OWNED_OF_ALL = 1000;
 
 /** A failing contact method is listed too, because it may work again during the outage. */
@@ -109,7 +109,7 @@ export const standbyList = query('standby-list', {
     );
     const reachable = (people: readonly Person[]) =>
       people.map((one) => personOf(state, one)).filter(({ methods }) => methods.length > 0);
-    const kept = reachable(onCall).slice(0, MAX_PEOPLE);
+    const kept = reachable(onCall).slice(0, MAX_ON_CALL);
     const otherAdmins = admins.filter(({ number }) => !kept.some(({ person }) => person === number));
     const list = {
       people: [...kept, ...reachable(otherAdmins).slice(0, MAX_PAGED)],

@@ -1,7 +1,7 @@
 /** Compares the rules of an outage (ADR 104) with a small model, for random alerts, answers and waits. */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { AlertReport } from '../../../../src/chat/values/alerts';
+import { type AlertReport, isAtLeast, type Severity } from '../../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { StandbyLevel, StandbyList, StandbyWebhook } from '../../../../src/chat/values/standby';
 import { Outage } from '../../../../src/gateway/standby/outage';
@@ -49,6 +49,7 @@ type Report = typeof reports extends fc.Arbitrary<infer Value> ? Value : never;
 interface Firing {
   readonly webhook: StandbyWebhook;
   readonly key: string;
+  readonly severity: Severity;
   /** How many pages had been sent when it began. */
   readonly after: number;
   readonly told: Set<number>;
@@ -59,7 +60,8 @@ class Model {
   private nowMs = 0;
   private isAnswered = false;
   private readonly open = new Map<string, Firing>();
-  private readonly answered = new Set<string>();
+  /** The severity at which each alert was answered, and since when it has been resolved. */
+  private readonly answered = new Map<string, { readonly severity: Severity; endedMs?: number | undefined }>();
   private readonly waitingSinceMs = new Map<StandbyWebhook, number>();
   private readonly pages: { readonly person: number; readonly revision: number }[] = [];
   /** When each person who has something to answer was last rung. */
@@ -71,9 +73,19 @@ class Model {
     const key = `${webhook.author}-${number}`;
     const report: AlertReport = { alerts: [{ key, state, severity, label: key }], urgent: false };
     this.outage.add(webhook, [report], this.nowMs);
-    if (state === 'resolved') this.open.delete(key);
-    else if (severity !== 'warning' && !this.open.has(key) && !this.answered.has(key))
-      this.open.set(key, { webhook, key, after: this.pages.length, told: new Set() });
+    const answer = this.answered.get(key);
+    if (state === 'resolved') {
+      if (answer) answer.endedMs ??= this.nowMs;
+      this.open.delete(key);
+      return;
+    }
+    // An answer ends when its alert has been resolved for half an hour, and covers no higher severity.
+    if (this.nowMs - (answer?.endedMs ?? this.nowMs) >= REPEAT_MS) this.answered.delete(key);
+    if (answer) answer.endedMs = undefined;
+    const covered = this.open.get(key) ?? this.answered.get(key);
+    if (severity === 'warning' || (covered && isAtLeast(covered.severity, severity))) return;
+    this.answered.delete(key);
+    this.open.set(key, { webhook, key, severity, after: this.pages.length, told: new Set() });
   }
 
   /** A link covers the alerts that fired when its page was sent, and only those of which its person was told. */
@@ -82,10 +94,10 @@ class Model {
     const { person, revision } = this.pages[at] as (typeof this.pages)[number];
     this.outage.answer(person, revision);
     this.isAnswered = true;
-    for (const { key, after, told } of this.open.values()) {
+    for (const { key, after, told, severity } of this.open.values()) {
       if (after > at || !told.has(person)) continue;
       this.open.delete(key);
-      this.answered.add(key);
+      this.answered.set(key, { severity });
     }
   }
 
