@@ -469,7 +469,7 @@ export const REFUSAL_TEXTS = {
       `no running gateway can page by ${service}; ask whoever runs the chat to set pagers.${service} in cluster.json`,
     'only-people-have-pagers': () => 'only members and guests can have a pager',
     'pages-reach-nobody': (sender: string) =>
-      `the pages of ${sender} would reach nobody on call, and no admin; synod doctor says why`,
+      hinted(`the pages of ${sender} would reach nobody on call, and no admin`, 'synod doctor says why'),
     'page-link-ended': () =>
       'this link can no longer acknowledge anything; open the chat to see whether you are still paged',
     'no-push-sender': () => 'no gateway is running, so nobody is notified; tell whoever runs the chat',

@@ -1,6 +1,6 @@
 /** Words the pages of a gateway without a majority. They say only what that one gateway knows. */
 
-import { clockIn } from '../../chat/features/settings/quiet-hours';
+import { formatZonedTime } from '../../chat/features/settings/quiet-hours';
 import type { StandbyList, StandbyPerson } from '../../chat/values/standby';
 import { clipped } from '../../chat/values/text';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -21,11 +21,6 @@ export interface Origin {
   readonly since: number;
 }
 
-function formatTime(time: number, { timeZone }: StandbyPerson): string {
-  const zone = timeZone && clockIn(timeZone) ? timeZone : 'UTC';
-  return `${clockIn(zone)?.format(time)} (${zone})`;
-}
-
 /**
  * @param alerts what the person has to answer, the newest first
  * @param withTitles whether this notification may quote alerts at all
@@ -37,7 +32,7 @@ export function wordPage(
   alerts: readonly RefusedAlert[],
   withTitles: boolean,
 ): Words {
-  const outage = `${host} has reached no majority of the chat's servers since ${formatTime(since, person)}.`;
+  const outage = `${host} has reached no majority of the chat's servers since ${formatZonedTime(since, person.timeZone)}.`;
   const advice = 'Acknowledge to stop the repetitions from this host.';
   const names = alerts.slice(0, MAX_NAMED).map(({ author, title }) => {
     const webhook = list.webhooks.find((one) => one.author === author);
@@ -68,7 +63,7 @@ export function wordPage(
 }
 
 export function wordAllClear({ host, since }: Origin, person: StandbyPerson, now: number): Words {
-  const span = `from ${formatTime(since, person)} to ${formatTime(now, person)}`;
+  const span = `from ${formatZonedTime(since, person.timeZone)} to ${formatZonedTime(now, person.timeZone)}`;
   return {
     title: 'The chat is back',
     text: `${host} reached no majority ${span}. The chat will list the alerts that were refused meanwhile.`,

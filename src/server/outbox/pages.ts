@@ -3,7 +3,7 @@
 import { byUrgency } from '../../chat/features/on-call/decision';
 import { type PagedAs, whyPaged } from '../../chat/features/on-call/escalation';
 import { isTrustedPage } from '../../chat/features/outbox/queue';
-import { clockIn } from '../../chat/features/settings/quiet-hours';
+import { formatZonedTime } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
 import { escalationOf } from '../../chat/rules/escalations';
 import { AlertCards } from '../../chat/state/alerts';
@@ -88,9 +88,8 @@ export function pageFactsOf(
 }
 
 /** Formats a start as in `since 03:02 (Europe/Berlin), for 12 min`. */
-function formatSince(since: number, now: number, chosenZone: string): string {
-  const zone = chosenZone && clockIn(chosenZone) ? chosenZone : 'UTC';
-  return `since ${clockIn(zone)?.format(since)} (${zone}), for ${formatDuration(now - since)}`;
+function formatSince(since: number, now: number, timeZone: string): string {
+  return `since ${formatZonedTime(since, timeZone)}, for ${formatDuration(now - since)}`;
 }
 
 const ROLES: { readonly [Role in PagedAs['role']]: (group: string) => string } = {

@@ -391,6 +391,15 @@ describe('after an outage,', () => {
     expect(runQuery(world.state, keyFor(BOB), 'alerts', { room: 'ops' })).toEqual([]);
   });
 
+  test('a refused alert pages nobody if its webhook is removed before the gap is posted', async () => {
+    const host = await Host.inOutage(undefined, 5000);
+    await host.refuse('database');
+    host.isServing = true;
+    await pass(5000);
+    must(host.world, ALICE, route(), { type: 'remove-bot', nick: 'monitor' });
+    expect(pages(host.world, passInChat(host.world, MINUTE_MS))).toEqual([]);
+  });
+
   test('a refused alert that its monitor has sent again is listed, and pages only with its own card', async () => {
     const host = await Host.inOutage(undefined, 5000);
     await host.refuse('database');
