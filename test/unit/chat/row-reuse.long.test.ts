@@ -9,6 +9,7 @@ import { ChatMachine } from '../../../src/chat/machine';
 import { TABLES } from '../../../src/chat/snapshot';
 import { hashOfCode } from '../../../src/chat/values/codes';
 import { addPasskey } from '../../support/passkey';
+import { offer, setPager } from '../on-call/outbox';
 import { fullDigest, sumOfRowHashes } from './full-digest';
 import { alert } from './monitor';
 import { programCommands } from './person-commands';
@@ -122,6 +123,13 @@ function logOf(seed: number): readonly Round[] {
       { type: 'send-mail', problem: 'down' },
     ]),
     ...[1, 2].map(() => roundOf(2, [{ type: 'confirm-mailbox', code: 'mailed' }, { type: 'test-notifications' }])),
+    ...['a', 'b'].map((host) =>
+      roundOf(0xd00, [
+        offer('ntfy'),
+        { type: 'report-gap', host, author: 0, from: 1, to: 2, total: 1, refused: [], hasMoreUnanswered: false },
+      ]),
+    ),
+    ...[1, 2].map(() => roundOf(2, [setPager('ntfy')])),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
@@ -170,5 +178,10 @@ test('after random commands, no table mutates a row in place, and the state matc
     'incidents',
     'grants',
     'pagingClock',
+    'channelOffers',
+    'serviceFailures',
+    'attemptCounts',
+    'pageWaits',
+    'pagerRings',
   ]);
 });
