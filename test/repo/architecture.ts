@@ -189,7 +189,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'gateway/standby': {
     lib: 'all',
     client: ['session/chat-session', 'text/sanitize'],
-    chat: ['values/', 'features/settings/quiet-hours'],
+    chat: ['values/', 'features/settings/zoned-time'],
     'gateway/channels': ['channel'],
   },
   'gateway/outbox': {

@@ -1,6 +1,6 @@
 /** Words the pages of a gateway without a majority. They say only what that one gateway knows. */
 
-import { formatZonedTime } from '../../chat/features/settings/quiet-hours';
+import { formatZonedTime } from '../../chat/features/settings/zoned-time';
 import type { StandbyList, StandbyPerson } from '../../chat/values/standby';
 import { clipped } from '../../chat/values/text';
 import { sanitizeLine } from '../../client/text/sanitize';

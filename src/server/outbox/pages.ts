@@ -3,8 +3,8 @@
 import { byUrgency } from '../../chat/features/on-call/decision';
 import { type PagedAs, whyPaged } from '../../chat/features/on-call/escalation';
 import { isTrustedPage } from '../../chat/features/outbox/queue';
-import { formatZonedTime } from '../../chat/features/settings/quiet-hours';
 import { Settings } from '../../chat/features/settings/settings';
+import { formatZonedTime } from '../../chat/features/settings/zoned-time';
 import { escalationOf } from '../../chat/rules/escalations';
 import { AlertCards } from '../../chat/state/alerts';
 import { escalationKey, PagingCards } from '../../chat/state/paging';

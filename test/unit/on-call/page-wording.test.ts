@@ -28,6 +28,7 @@ test('a mail says what is broken, since when and why this person gets it, and ha
   const mail = mailMessage({ ...due, pageId: '', stepId: '', page: contentOf(due) }, 'https://chat.example.org/#key=k');
   expect(mail?.subject).toBe('Urgent: DiskFull (db1)');
   expect(mail?.text.split('\n')).toEqual([
+    'DiskFull (db1)',
     'Firing since 14:46 (Europe/Berlin), for 10 min. Severity: critical. From monitor in #ops.',
     'You are in @oncall; nobody has answered for 10 minutes.',
     'The disk is 98% full.',

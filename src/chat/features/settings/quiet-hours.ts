@@ -18,12 +18,6 @@ export function clockIn(timeZone: string): Intl.DateTimeFormat | undefined {
   return attempt(() => getOrInsert(clocks, timeZone.toLowerCase(), create));
 }
 
-/** Formats a time in epoch milliseconds as `07:05 (Europe/Berlin)`. An empty or unknown zone gives UTC. */
-export function formatZonedTime(time: number, timeZone: string): string {
-  const zone = timeZone && clockIn(timeZone) ? timeZone : 'UTC';
-  return `${clockIn(zone)?.format(time)} (${zone})`;
-}
-
 export function isTimeZone(name: string): boolean {
   return clockIn(name) !== undefined;
 }

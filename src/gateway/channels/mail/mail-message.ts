@@ -70,11 +70,14 @@ export function mailMessage(mail: Notification, baseLink: string): MailMessage |
   };
 }
 
-/** The subject and the paragraphs of a page. Each link has a line of its own, so that no mail program breaks it. */
+/**
+ * The subject and the paragraphs of a page. The body repeats the title, because the subject may be cut off, and a gateway
+ * to SMS may drop it. Each link has a line of its own, so that no mail program breaks it.
+ */
 function pageParts({ title, text, links, url, acknowledgeUrl }: PageContent): readonly string[] {
   return [
     title,
-    text,
+    `${title}\n${text}`,
     `Acknowledge, without signing in. Until somebody does, this page is repeated:\n${acknowledgeUrl}`,
     ...[...links, { title: 'Open in the chat', url }].map((link) => `${link.title}:\n${link.url}`),
   ];
