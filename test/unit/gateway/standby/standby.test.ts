@@ -1,9 +1,9 @@
 /** Tests when a gateway pages by itself, with a real chat state behind its list and its reports (ADR 104). */
 import type { Command } from '../../../../src/chat/api/commands';
-import type { AlertEvent } from '../../../../src/chat/values/alerts';
+import { type AlertEvent, MAX_ALERTS } from '../../../../src/chat/values/alerts';
 import { hashOfCode, lookupIdOf } from '../../../../src/chat/values/codes';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
-import type { StandbyLink } from '../../../../src/chat/values/standby';
+import { MAX_GAP_ALERTS, type StandbyLink } from '../../../../src/chat/values/standby';
 import type { Channel, Notification, Outcome } from '../../../../src/gateway/channels/channel';
 import { type Saved, Standby, type StandbyOptions } from '../../../../src/gateway/standby/standby';
 import { createLogger } from '../../../../src/lib/log';
@@ -229,6 +229,21 @@ describe('an alert that arrives during an outage', () => {
     expect(host.taken()).toEqual(['page to bob: Not stored: database']);
   });
 
+  test("names its instance if the card's title does not", async () => {
+    const host = await Host.inOutage();
+    host.taken();
+    await host.refuse('database', { label: 'db1' });
+    expect(host.taken()).toEqual(['page to bob: Not stored: database (db1)']);
+  });
+
+  test('still pages if its webhook has already reported more alerts than a gateway keeps', async () => {
+    const host = await Host.inOutage();
+    host.taken();
+    for (let at = 0; at < MAX_ALERTS.ofOne; at += 1) host.request(`noise ${at}`, { severity: 'info' })?.(false);
+    await host.refuse('database');
+    expect(host.taken()).toEqual(['page to bob: Not stored: further alerts']);
+  });
+
   test('pages although its request began before the gateway noticed the outage', async () => {
     const host = new Host();
     await pass(5000);
@@ -389,6 +404,19 @@ describe('after an outage,', () => {
     must(world, BOB, { type: 'acknowledge', room: 'ops', index: 2 });
     passInChat(world, MINUTE_MS);
     expect(runQuery(world.state, keyFor(BOB), 'alerts', { room: 'ops' })).toEqual([]);
+  });
+
+  test('an unanswered alert is listed first and pages, although more minor alerts were refused than the list holds', async () => {
+    const host = await Host.inOutage(undefined, 5000);
+    for (let at = 0; at < MAX_GAP_ALERTS; at += 1) host.request(`noise ${at}`, { severity: 'info' })?.(false);
+    await host.refuse('database');
+    const done = await host.recover();
+    const lines = textsIn('ops', done)[0]?.split('\n') ?? [];
+    expect([pages(host.world, done), lines[3], lines.at(-1)]).toEqual([
+      ['bob'],
+      '- `database`: not stored',
+      '- and 1 more',
+    ]);
   });
 
   test('a refused alert pages nobody if its webhook is removed before the gap is posted', async () => {
