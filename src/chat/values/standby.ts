@@ -28,7 +28,7 @@ const StandbyWebhook = record({
   levels: listOf(StandbyLevel),
   /** False if its pages go to admins who are not in its private room. */
   mayShowTitles: flag,
-  /** The alerts that page only if they get more severe, or after the end of their snooze or acknowledgement. */
+  /** Its acknowledged or snoozed alerts. Such an alert pages again only above `severity`, or after the time `until`. */
   owned: listOf(record({ key: text, severity: Severity, until: count })),
 });
 export type StandbyWebhook = Of<typeof StandbyWebhook>;

@@ -1,6 +1,7 @@
 /** The interface between the outbox's sender (gateway/outbox) and a service that delivers notifications (ADR 101). */
 
 import type { AttemptResult } from '../../chat/values/outbox';
+import { hexOf } from '../../lib/format';
 import type { DueNotification } from '../../protocol/wire/outbox';
 
 /** A page as a person reads it, for the channels that do not end in a client of the chat. */
@@ -24,7 +25,7 @@ export interface Notification extends Omit<DueNotification, 'page'> {
   readonly stepId: string;
   /** Set for a page, an all-clear, and the test of a pager. */
   readonly page?: PageContent | undefined;
-  /** Why this person is paged, for a channel that words a page itself. */
+  /** A sentence that says why this person is paged. `page.text` has it too, but Web Push builds its text from the message. */
   readonly reason?: string | undefined;
   /** The secret code of a `code` or an `invitation`. */
   readonly code?: string;
@@ -54,8 +55,18 @@ export interface Channel {
   check?(): Promise<string>;
   /** Whether so little is left of the service's quota that it must be kept for the pages of trusted webhooks. */
   isLowOnQuota?(): boolean;
-  /** Asks the service whether a page was acknowledged in its app. It is called at most every five seconds for one receipt. */
+  /** Asks the service whether a page was acknowledged in its app. It is called at most every `RECEIPT_POLL_MS` for one receipt. */
   isAcknowledged?(receipt: string): Promise<boolean>;
+}
+
+/** The least time between two calls of `isAcknowledged` for one receipt. Pushover allows no more. */
+export const RECEIPT_POLL_MS = 5000;
+
+const PAGE_ID_BYTES = 12;
+
+/** Makes a `pageId` of derived secret bytes. It must depend on a secret, because two clusters may share one account at a service. */
+export function pageIdOf(derived: Uint8Array): string {
+  return hexOf(derived.subarray(0, PAGE_ID_BYTES));
 }
 
 export const SKIPPED: Outcome = { result: 'skipped', detail: '' };

@@ -3,9 +3,7 @@
 import type { PageReference } from '../../chat/values/outbox';
 import { type Machine, Timer } from '../../lib/machine';
 import type { OpenReceipt } from '../../protocol/wire/outbox';
-
-/** The pause between two rounds through all receipts. Pushover allows one request for a receipt in this time. */
-const POLL_MS = 5000;
+import { RECEIPT_POLL_MS } from '../channels/channel';
 
 export class ReceiptPoller {
   private receipts: readonly OpenReceipt[] = [];
@@ -28,7 +26,7 @@ export class ReceiptPoller {
     this.answered = new Set(receipts.map(({ receipt }) => receipt).filter((one) => this.answered.has(one)));
     this.receipts = receipts;
     if (receipts.length === 0) this.timer.clear();
-    else if (!this.isPolling) this.timer.within(POLL_MS);
+    else if (!this.isPolling) this.timer.within(RECEIPT_POLL_MS);
   }
 
   private async poll(): Promise<void> {

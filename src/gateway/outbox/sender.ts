@@ -16,14 +16,13 @@ import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
 import { codeOfBytes } from '../../client/session/invitations';
 import type { QueryReply, SingleQuery } from '../../client/session/queries';
-import { hexOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import { type Cancel, type Machine, settledWithin, Timer } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
 import { type DueNotification, type InFlight, type OutboxAnswer, statusOf } from '../../protocol/wire/outbox';
 import { downgradeReport, downgradeRequest, shouldSendMail, upgradeAnswer } from '../../protocol/wire/outbox-of-0.5';
 import { SECRET_CHARS } from '../../protocol/wire/proof';
-import { type Channel, type Outcome, SKIPPED } from '../channels/channel';
+import { type Channel, type Outcome, pageIdOf, SKIPPED } from '../channels/channel';
 import { ChannelMonitor } from './channel-monitor';
 import { pageContentOf } from './page-content';
 import { ReceiptPoller } from './receipt-poller';
@@ -54,7 +53,6 @@ const CLOSE_TIMEOUT_MS = 1000;
 const WARN_MS = 60_000;
 /** After a server has refused the poll of 0.6.0, the gateway polls and reports as 0.5.0 does for this long. */
 const OLD_PROTOCOL_MS = 10_000;
-const PAGE_ID_BYTES = 12;
 
 export class OutboxSender {
   /** Whether anybody may have a contact method. True until the first poll says otherwise. */
@@ -260,8 +258,7 @@ export class OutboxSender {
     const code = length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
     if (code && (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;
     const { position, time } = due.sent[0] ?? due.ended[0] ?? {};
-    // The ID is derived from the secret, because two clusters may share one account at a service.
-    const pageId = hexOf(derive(`page ${id} ${position}`).subarray(0, PAGE_ID_BYTES));
+    const pageId = pageIdOf(derive(`page ${id} ${position}`));
     const stepId = `${pageId}-${time}${kind === 'dismissal' ? '-over' : ''}`;
     try {
       const page = due.page && pageContentOf(due, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);

@@ -48,7 +48,8 @@ export class Watchdog {
     const { ping, sender } = this.options;
     const outcome = await sender.post({ type: 'check-paging' });
     if (!outcome) return 'the servers refuse its session';
-    // Until all servers are upgraded, a placeholder is committed instead of the command, and only then is `upgrading` reported.
+    // The error `upgrading` also proves that the cluster commits. A server that cannot run the command yet commits a placeholder
+    // for it, and reports that error afterwards (ADR 26).
     if (outcome.type === 'error' && outcome.code !== 'upgrading') return outcome.message;
     await ping();
     return '';

@@ -9,18 +9,15 @@ import { NOTICE_SENDER_NICK } from '../../chat/values/names';
 import { CHANNELS, type ChannelName, isPagerService } from '../../chat/values/outbox';
 import type { StandbyMethod, StandbyPerson } from '../../chat/values/standby';
 import { backoff } from '../../lib/backoff';
-import { hexOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import type { Machine } from '../../lib/machine';
 import { getOrInsert } from '../../lib/multimap';
 import type { Channel, Notification, PageContent } from '../channels/channel';
+import { pageIdOf, RECEIPT_POLL_MS } from '../channels/channel';
 
 const RETRY_MS = { first: 2000, max: 30_000 };
 /** A page is tried until it is replaced or over. Anything else is given up after this many attempts, or ten minutes. */
 const MAX_ATTEMPTS = (10 * MINUTE_MS) / RETRY_MS.max;
-/** Pushover allows one request for a receipt in this time. */
-const RECEIPT_MS = 5000;
-const PAGE_ID_BYTES = 12;
 
 export interface DeliveryOptions {
   readonly channels: { readonly [Name in ChannelName]?: Channel | undefined };
@@ -32,7 +29,7 @@ export interface DeliveryOptions {
   readonly log: Logger;
 }
 
-/** One contact method's notifications. Times are on the monotonic clock. */
+/** The queue of one contact method, and the state of its retries. Times are on the monotonic clock. */
 interface Line {
   readonly channel: ChannelName;
   queue: Notification[];
@@ -135,7 +132,7 @@ export class Deliveries {
       line.dueMs = machine.clock.monotonicMs() + backoff(RETRY_MS.first, RETRY_MS.max, line.failures++);
     } else {
       Object.assign(line, { queue: line.queue.slice(1), failures: 0 });
-      if (line.page) Object.assign(line.page, { receipt, askAtMs: machine.clock.monotonicMs() + RECEIPT_MS });
+      if (line.page) Object.assign(line.page, { receipt, askAtMs: machine.clock.monotonicMs() + RECEIPT_POLL_MS });
     }
     this.tick();
   }
@@ -143,7 +140,7 @@ export class Deliveries {
   private async ask(channel: ChannelName, page: NonNullable<Line['page']>): Promise<void> {
     page.askAtMs = Number.POSITIVE_INFINITY;
     if (await this.options.channels[channel]?.isAcknowledged?.(page.receipt ?? '')) page.onAnswer();
-    else page.askAtMs = this.options.machine.clock.monotonicMs() + RECEIPT_MS;
+    else page.askAtMs = this.options.machine.clock.monotonicMs() + RECEIPT_POLL_MS;
   }
 
   private lineOf({ id, channel }: StandbyMethod): Line {
@@ -159,7 +156,7 @@ export class Deliveries {
     const { derive, host, machine } = this.options;
     const time = Math.round(machine.clock.wallMs());
     // Each host has its own ID, so that one host's page does not cancel another's, whose link would then be lost.
-    const pageId = hexOf(derive(`standby ${host} ${method.id}`).subarray(0, PAGE_ID_BYTES));
+    const pageId = pageIdOf(derive(`standby ${host} ${method.id}`));
     // A device shows only messages, so the page is also given as a message from Synod that is in no log.
     const sender = { session: '', seq: 0, author: 0, nick: NOTICE_SENDER_NICK, room: `@${NOTICE_SENDER_NICK}` };
     const details = JSON.stringify({ urgent: kind === 'page' || undefined });

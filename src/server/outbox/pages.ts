@@ -19,8 +19,9 @@ import { clipped, Texts } from '../../chat/values/text';
 import { counted, formatDuration } from '../../lib/format';
 import type { PageFacts } from '../../protocol/wire/outbox';
 
-/** A page names this many other cards, with titles of at most this many UTF-16 units. It counts the rest. */
+/** How many of the other cards that a page covers are named in it. The rest are only counted. */
 const MAX_NAMED = 3;
+/** The titles of those cards are cut to this many UTF-16 units. */
 const TITLE_UNITS = 40;
 /** The first line of the card is cut to this length, so that a notification's 300 units have space for the other cards. */
 const HEAD_UNITS = 130;

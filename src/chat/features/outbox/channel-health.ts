@@ -11,7 +11,7 @@ import type { PersonKey } from '../../values/ids';
 import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../values/outbox';
 import { Contacts, channelOf, methodNumbered } from './contact-methods';
 import { confirmedMethodsOf } from './pager-state';
-import { noSenderFor, presentOffer, standbyProblem } from './senders';
+import { anyGatewayProblem, noSenderFor, presentOffer } from './senders';
 import { pushHostOf, ServiceFailures, serviceKey } from './statistics';
 
 /** How many push services are listed, the failing ones first. */
@@ -67,7 +67,7 @@ function ofChannel(state: ChatState, channel: ChannelName, users: readonly Perso
   }
   if (offer.problem) return { level: 'problem', text: `no ${noun} is sent: ${offer.problem}`, advice };
   const verdict = ofAttempts(state, channel);
-  const problem = standbyProblem(state, channel);
+  const problem = anyGatewayProblem(state, channel);
   if (verdict.level !== 'ok' || problem === '') return verdict;
   const text = `one gateway can send no ${noun}, so another does: ${problem}`;
   return {

@@ -173,13 +173,17 @@ export interface QueueUpdate {
   readonly ended: readonly QueueEntry[];
 }
 
+/** Whether an attempt has only withdrawn notifications. */
+export function isDismissal({ sent, ended }: QueueUpdate): boolean {
+  return sent.length === 0 && ended.length > 0;
+}
+
 /** Applies an attempt to the queue and the backoff of a person's contact method. */
 export function updateQueue({ state, time }: Application, person: PersonKey, number: number, update: QueueUpdate) {
-  const { result, sent, ended } = update;
-  const isDismissal = sent.length === 0 && ended.length > 0;
+  const { result } = update;
   const isPaging = (one: QueuedNotification) => !one.isShown && escalationOf(state, person, one)?.state === 'waiting';
   // A dismissal proves nothing about the address, because many need no request.
-  const hasWorked = (result === 'accepted' && !isDismissal) || !state.isEnabled(VERSION_0_5);
+  const hasWorked = (result === 'accepted' && !isDismissal(update)) || !state.isEnabled(VERSION_0_5);
   updateContactMethod(state, number, (method) => {
     const { failures, notifications } = method;
     if (result === 'ended' && CHANNELS[update.channel].isOfDevice) return undefined;

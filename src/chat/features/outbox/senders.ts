@@ -84,7 +84,7 @@ export function channelProblem(state: ChatState, channel: ChannelName): string {
 }
 
 /** Why some running gateway cannot use a channel's service, although it is configured for it; '' if all can. */
-export function standbyProblem(state: ChatState, channel: ChannelName): string {
+export function anyGatewayProblem(state: ChatState, channel: ChannelName): string {
   return offersOf(state, channel).find(({ session, problem }) => problem && isRunning(state, session))?.problem ?? '';
 }
 

@@ -17,7 +17,7 @@ import { Problem } from '../../values/mail';
 import { ATTEMPT_RESULTS, AttemptResult, CHANNEL_NAMES, ChannelName } from '../../values/outbox';
 import { type ContactMethod, channelOf, methodNumbered } from './contact-methods';
 import { isUnconfirmed } from './pager-state';
-import { isListed, type QueueUpdate } from './queue';
+import { isDismissal, isListed, type QueueUpdate } from './queue';
 
 /** The upper bounds of the histogram of the waits for a first accepted page. */
 export const PAGE_WAIT_BOUNDS_MS = [250, 1000, 2500, 10_000, 30_000, 60_000, 300_000, 900_000];
@@ -106,16 +106,16 @@ export function timeEscalation({ state, monotonicTime: since }: Application, row
 /** Call this before the attempt changes its contact method's queue. */
 export function countAttempt(application: Application, attempt: Attempt): void {
   const { state } = application;
-  const { channel, id, result, sent, ended } = attempt;
+  const { channel, id, result, sent } = attempt;
   if (!state.isEnabled(VERSION_0_6)) return;
   const counts = state.table(AttemptCounts);
   counts.put({ channel, result, attempts: (counts.get(`${channel} ${result}`)?.attempts ?? 0) + 1 });
   // A service that takes a dismissal is reachable again, but may still refuse pages, so its failure stays as a warning.
-  const isDismissal = sent.length === 0 && ended.length > 0;
   const failure = state.table(ServiceFailures).get(serviceKey(channel));
-  if (isDismissal && result === 'accepted' && failure) state.table(ServiceFailures).put({ ...failure, outage: '' });
+  if (isDismissal(attempt) && result === 'accepted' && failure)
+    state.table(ServiceFailures).put({ ...failure, outage: '' });
   // An address that has ended is nobody's fault.
-  if (result === 'skipped' || result === 'ended' || isDismissal) return;
+  if (result === 'skipped' || result === 'ended' || isDismissal(attempt)) return;
   const { person = '', method } = methodNumbered(state, id) ?? {};
   const host = method ? pushHostOf(method) : '';
   if (result !== 'accepted') return recordFailure(application, attempt, host);
