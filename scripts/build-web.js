@@ -209,6 +209,7 @@ const SERVER_CONSTANTS = [
     'GAP_REPORT',
     'Gap',
   ],
+  ...['TIMING', 'HANDOVER_PLAN', 'Override', 'Schedule', 'ExtendSchedule', 'RESOLVED'],
   ...['HostName', 'NotificationKind', 'MAX_ON_CALL'],
 ];
 

@@ -28,6 +28,7 @@ import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
 import { watchCoverage } from './features/on-call/coverage';
+import { applyAccountChange, applyDueSchedules, applyExtendSchedule } from './features/on-call/handovers';
 import { onPosted } from './features/on-call/urgent';
 import { eraseInviteeAddresses } from './features/outbox/mail-state';
 import { applyActive } from './features/outbox/web-push';
@@ -53,15 +54,16 @@ import { type Refusal, refuse, withoutNote } from './values/refusals';
 import { Texts } from './values/text';
 
 /**
- * What the server that received a group of commands looked up before logging it: target messages, mentions and threads.
+ * What the server that received a group of commands looked up before logging it: target messages, mentions, threads and handovers.
  */
-type Facts = Pick<Request, 'checked' | 'resolved'>;
-const NO_FACTS: Facts = { checked: [], resolved: [] };
+type Facts = Pick<Request, 'checked' | 'resolved' | 'plans'>;
+const NO_FACTS: Facts = { checked: [], resolved: [], plans: [] };
 
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
   const { state, round } = application;
   let erases = false;
+  applyDueSchedules(application);
   for (const entry of batch.entries) {
     const hadAdmin = state.hasAdmin;
     const { version } = state.cluster;
@@ -106,11 +108,11 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'group':
       return applyGroup(application, entry, NO_FACTS);
     case 'resolved':
-      if (!isStale(state, entry))
-        return applyGroup(application, entry.group, { checked: entry.messages, resolved: entry.resolved });
-      application.stale.add(entry.group.session);
-      state.unerased.hasCopies = true;
-      return;
+      return applyResolved(application, { ...entry, plans: [] });
+    case 'planned':
+      return applyResolved(application, entry);
+    case 'extend-schedule':
+      return applyExtendSchedule(application, entry);
     case 'chunk':
       return applyChunk(application, entry);
     case 'expire':
@@ -158,6 +160,13 @@ function applyEntry(application: Application, entry: Entry): void {
     default:
       return unreachable(entry);
   }
+}
+
+function applyResolved(application: Application, entry: Omit<Extract<Entry, { type: 'planned' }>, 'type'>): void {
+  const { group, messages: checked, resolved, plans } = entry;
+  if (!isStale(application.state, entry)) return applyGroup(application, group, { checked, resolved, plans });
+  application.stale.add(group.session);
+  application.state.unerased.hasCopies = true;
 }
 
 /**
@@ -213,7 +222,7 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
         break;
       }
       applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes, {
-        checked: facts.checked,
+        ...facts,
         resolved,
       });
     }
@@ -234,7 +243,7 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
  */
 function isStale(
   { lastErasure, sessions }: ChatState,
-  { group, erasedAt }: Extract<Entry, { type: 'resolved' }>,
+  { group, erasedAt }: { readonly group: Group; readonly erasedAt: number },
 ): boolean {
   const isNew =
     group.firstSeq + countOfAll(group.commands) - 1 >
@@ -383,6 +392,9 @@ const COVERAGE_COMMANDS: ReadonlySet<string> = new Set([
   ...([
     'set-group',
     'set-group-fallback',
+    'set-schedule',
+    'add-override',
+    'cancel-override',
     'unsubscribe',
     'remove-pager',
     'leave',
@@ -401,7 +413,13 @@ const COVERAGE_COMMANDS: ReadonlySet<string> = new Set([
 /** Returns what must follow a command of this type, so that it ends no page unnoticed (ADR 100). */
 function watchPaging(request: Request, type: PlainCommand['type']): (() => void) | undefined {
   if (type === 'delete') return watchDeletion(request.application, request.checked);
-  return COVERAGE_COMMANDS.has(type) ? watchCoverage(request) : undefined;
+  if (!COVERAGE_COMMANDS.has(type)) return undefined;
+  const reportGaps = watchCoverage(request);
+  return () => {
+    // Somebody who has just lost access hands over first, so that this opens no gap.
+    applyAccountChange(request);
+    reportGaps();
+  };
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {

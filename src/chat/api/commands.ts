@@ -13,6 +13,7 @@ import {
   type Of,
   oneOf,
   optional,
+  record,
   type Schema,
   type TypedSchema,
   text,
@@ -25,17 +26,19 @@ import { ReportDiskEvent } from '../features/alerts/disk-events';
 import { Announce, AnnounceAlerts, BackedUp, ReportBackup } from '../features/alerts/health-notices';
 import { UploadedChunk } from '../features/files/uploads';
 import { isBatchable, type Messages, Say } from '../features/messages/messages';
+import { ExtendSchedule } from '../features/on-call/handovers';
 import { Active } from '../features/outbox/web-push';
 import { describeAdvance, describeOnce } from '../features/programs/exactly-once';
 import { Expire } from '../features/programs/locks';
 import { numbered } from '../rules/feature';
 import { Mark } from '../state/retention';
+import { HANDOVER_PLAN } from '../state/schedules';
 import { AccessRules, SignInRules } from '../values/access-rules';
 import { MAX_MEMBERS, MemberChange } from '../values/cluster';
 import { seen } from '../values/epochs';
 import { CheckedMessage } from '../values/events';
 import { ID, Name, PersonKey, SessionId, Via } from '../values/ids';
-import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from '../values/limits';
+import { ChatLimits, MAX_GROUP_COMMANDS, MAX_PLANS, MAX_TOUCH_SESSIONS } from '../values/limits';
 import { hasLogId, LogId } from '../values/log-id';
 import { Resolution } from '../values/notified';
 import type { WhichMessage } from '../values/room-address';
@@ -261,6 +264,13 @@ export type Touch = Of<typeof Touch>;
 const Unassign = typed('unassign', { session: SessionId, assignment: text });
 export type Unassign = Of<typeof Unassign>;
 
+const RESOLVED = {
+  group: Group,
+  messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS),
+  erasedAt: count,
+  resolved: listOf(Resolution, MAX_GROUP_COMMANDS),
+};
+
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -289,12 +299,7 @@ export const Entry = union(
    * Commands together with what their server looked up: their target messages, and the mentions and threads of their texts (ADR
    * 51). `erasedAt` is the round of the last erasure of deleted data before that lookup. Clients cannot send this entry.
    */
-  typed('resolved', {
-    group: Group,
-    messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS),
-    erasedAt: count,
-    resolved: listOf(Resolution, MAX_GROUP_COMMANDS),
-  }),
+  typed('resolved', RESOLVED),
   /** After this round, every server erases from disk everything that was deleted so far (erasure.ts). */
   typed('erase', {}),
   UploadedChunk,
@@ -317,6 +322,9 @@ export const Entry = union(
    * limit. The leader finds that point by reading the conversation's history (ADR 90).
    */
   typed('expire-messages', { room: text, to: Mark }),
+  /** Like `resolved`, for commands that set schedules: their server has also converted the handovers to instants (ADR 105). */
+  typed('planned', { ...RESOLVED, plans: listOf(record(HANDOVER_PLAN), MAX_PLANS) }),
+  ExtendSchedule,
 );
 export type Entry = Of<typeof Entry>;
 

@@ -33,6 +33,7 @@ import { threads } from '../features/notifications/threads';
 import { channels } from '../features/on-call/channels';
 import { pagers } from '../features/on-call/pagers';
 import { paging } from '../features/on-call/paging';
+import { schedules } from '../features/on-call/schedules';
 import { timeline } from '../features/on-call/timeline';
 import { unreachable } from '../features/on-call/unreachable';
 import { urgent } from '../features/on-call/urgent';
@@ -108,4 +109,5 @@ export const FEATURES = [
   timeline,
   gaps,
   watchdog,
+  schedules,
 ] as const;

@@ -6,6 +6,7 @@ import type { Erasure } from '../state/erasure';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from '../state/people';
 import { markBefore, retentionOf } from '../state/retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from '../state/rooms';
+import type { HandoverPlan } from '../state/schedules';
 import type { EditableSession, Session } from '../state/sessions';
 import type { ChatState } from '../state/state';
 import type { Actor } from '../values/actor';
@@ -47,6 +48,8 @@ export interface Request {
   readonly checked: readonly CheckedMessage[];
   /** The mentions and threads that the server found for the command. */
   readonly resolved: readonly Resolution[];
+  /** The instants that the server has computed for the handovers which the command names. */
+  readonly plans: readonly HandoverPlan[];
   /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
 }

@@ -10,6 +10,7 @@ import { AlertGroups } from '../state/alerts';
 import { PagingSettings } from '../state/paging';
 import type { Person } from '../state/people';
 import type { Room } from '../state/rooms';
+import { presentAndFutureMembers } from '../state/schedules';
 import type { ChatState } from '../state/state';
 import { groupNumbered, type UserGroup } from '../state/user-groups';
 import { type Actor, asPerson } from '../values/actor';
@@ -116,7 +117,8 @@ function trustedRoutes(state: ChatState): readonly Route[] {
 }
 
 const routesInto = (state: ChatState, key: string) => trustedRoutes(state).filter(({ room }) => room.key === key);
-const membersOf = (groups: readonly UserGroup[]) => groups.flatMap(({ members }) => members);
+const membersOf = (state: ChatState, groups: readonly UserGroup[]) =>
+  groups.flatMap((one) => presentAndFutureMembers(state, one));
 
 /** Refuses to put these people on call for a webhook's room if one of them could not be paged for it. */
 function refuseOutsiders(state: ChatState, author: number, room: Room, people: readonly number[]): Refusal | undefined {
@@ -126,7 +128,7 @@ function refuseOutsiders(state: ChatState, author: number, room: Room, people: r
 
 /** Refuses to let a webhook page a group in these rooms if that would put an outsider on call. */
 export function refuseRoute(state: ChatState, author: number, rooms: readonly Room[], group: UserGroup) {
-  const people = membersOf(withFallbacks(state, group));
+  const people = membersOf(state, withFallbacks(state, group));
   return rooms.map((room) => refuseOutsiders(state, author, room, people)).find(Boolean);
 }
 
@@ -156,7 +158,7 @@ export function refuseRoomOption(state: ChatState, room: Room, option: Room['opt
     const sender = state.personNumbered(author);
     if (sender && !mayStartMessages(state, changed, asPerson(sender.key)))
       return refuse('room-gets-pages', room.name, sender.nick);
-    return option === 'invite-only' ? refuseOutsiders(state, author, changed, membersOf(groups)) : undefined;
+    return option === 'invite-only' ? refuseOutsiders(state, author, changed, membersOf(state, groups)) : undefined;
   };
   return routesInto(state, room.key).map(refuseFor).find(Boolean);
 }
@@ -167,10 +169,16 @@ export function refuseWhilePaging(state: ChatState, { number, nick }: Person): R
   return group && refuse('webhook-pages', nick, group.name);
 }
 
-/** Refuses to let a person leave a room if they are on call for it, and could not be paged from outside. */
+/** Refuses to let a person leave a room if they are or will be on call for it, and could not be paged from outside. */
 export function refuseLeaving(state: ChatState, person: Person, room: Room): Refusal | undefined {
   if (!isOutsider({ ...person, rooms: new Map() }, room)) return refuseWhilePaging(state, person);
-  return refuseWhilePaging(state, person) ?? refuseWhileOnCall(state, person, routesInto(state, room.key));
+  const routes = routesInto(state, room.key);
+  const later = routes.flatMap(({ groups }) => groups).find((one) => membersOf(state, [one]).includes(person.number));
+  return (
+    refuseWhilePaging(state, person) ??
+    refuseWhileOnCall(state, person, routes) ??
+    (later && refuse('you-will-be-on-call', later.name))
+  );
 }
 
 /** Refuses an action of a person whom one of these routes pages. */

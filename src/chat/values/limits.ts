@@ -71,6 +71,16 @@ export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 export const MAX_USER_GROUPS = 256;
 export const MAX_IN_USER_GROUP = 512;
 export const MAX_USER_GROUP_MANAGERS = 16;
+export const MAX_IN_ROTATION = 32;
+export const MAX_SHIFT_DAYS = 90;
+/** How many coming handovers a schedule can hold, and how many days ahead a rotation or an override may begin. */
+export const MAX_HANDOVERS = 256;
+export const MAX_DAYS_AHEAD = 366;
+/** How many overrides a schedule can hold, and how many of them one person who is no manager may make. */
+export const MAX_OVERRIDES = 128;
+export const MAX_OVERRIDES_OF_ONE = 16;
+/** How many commands that set a schedule a server converts for one log entry. */
+export const MAX_PLANS = 8;
 /**
  * The default delay before an unacknowledged urgent message also pages a group's fallback group. The maximum delay leaves
  * the fallback group time to answer, because an urgent message stops paging after an hour.

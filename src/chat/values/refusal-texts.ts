@@ -209,6 +209,8 @@ export const REFUSAL_TEXTS = {
   },
   'list-full': {
     'group-full': (max: number) => `a group can have at most ${max} members; remove some first`,
+    'too-many-overrides': (max: number) =>
+      `this schedule can hold no more than ${max} such overrides; cancel one first`,
     'too-many-alerts': () => 'too many alerts are open to report more in this room; resolve old ones first',
     'too-many-heartbeats': () => 'too many webhooks expect heartbeats; remove one first',
     'too-many-groups': (max: number) => `the chat has ${max} groups, the most allowed; remove one first`,
@@ -401,6 +403,32 @@ export const REFUSAL_TEXTS = {
       hinted(`${nick} cannot report alerts now`, `/webhook alerts ${nick} says why`),
     'you-are-on-call': (name: string) =>
       `you are on call in @${name}, and pages would no longer reach you; have somebody take over first`,
+    'you-will-be-on-call': (name: string) =>
+      `the schedule of @${name} puts you on call for this room later; ask its manager to take you out of it first`,
+    'group-has-schedule': (name: string) =>
+      hinted(
+        `@${name} follows a schedule, which sets its member`,
+        `/cover changes one shift, and /schedule ${name} off ends it`,
+      ),
+    'no-schedule': (name: string) => hinted(`@${name} has no schedule`, `/schedule ${name} USERNAMES sets one`),
+    'schedules-need-upgrade': () => 'schedules need all servers upgraded to 0.6.0; finish the upgrade first',
+    'schedule-not-planned': () => 'another change of a schedule has come in between; send this one again',
+    'empty-rotation': () => 'a rotation needs at least one person; name those who take turns',
+    'twice-in-rotation': () => 'somebody is named twice in the rotation; name each person once',
+    'bad-handover': () => 'give the first handover as a local date and time without a zone, such as 2027-01-04T09:00',
+    'handover-in-past': (start: string, zone: string) =>
+      `the first handover, ${start} in ${zone}, is in the past; give the next one`,
+    'unknown-time-zone': (zone: string) => `the server knows no time zone "${zone}"; give a name such as Europe/Paris`,
+    'too-far-ahead': () => 'that is more than a year ahead; give an earlier time',
+    'bad-instant': (field: string) => `give "${field}" in ISO 8601 with an offset, such as 2027-01-04T09:00+01:00`,
+    'override-in-past': () => 'that override would end in the past; give a later end',
+    'bad-override-length': (days: number) => `an override must end after it begins, and within ${days} days`,
+    'not-in-rotation': (name: string) => `you are not in the rotation of @${name}; ask an admin or its manager`,
+    'only-managers-assign': (name: string) =>
+      `only admins and the managers of @${name} may put somebody else on call; ask one of them`,
+    'cannot-cover': (nick: string) => `${nick} cannot sign in now, and could not answer a page; choose somebody else`,
+    'no-such-override': (name: string) =>
+      hinted(`@${name} has no such override; it may have ended`, '/oncall lists them'),
     'group-is-fallback': (name: string, of: string) =>
       `cannot delete @${name}, because it is the fallback group of @${of}; change that fallback first`,
     'not-a-manager': (nick: string) => `${nick} cannot manage a group; only members and bots can`,

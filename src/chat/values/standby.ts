@@ -13,8 +13,12 @@ export type StandbyMethod = Of<typeof StandbyMethod>;
 const StandbyPerson = record({ person: count, nick: text, timeZone: text, methods: listOf(StandbyMethod) });
 export type StandbyPerson = Of<typeof StandbyPerson>;
 
-/** A group that is paged once nobody has answered for `afterMs`. */
-const StandbyLevel = record({ afterMs: count, people: listOf(count) });
+/** A group that is paged once nobody has answered for `afterMs`. From the start of each of its `shifts`, it has other people. */
+const StandbyLevel = record({
+  afterMs: count,
+  people: listOf(count),
+  shifts: optional(listOf(record({ from: count, people: listOf(count) }))),
+});
 export type StandbyLevel = Of<typeof StandbyLevel>;
 
 const StandbyWebhook = record({
@@ -46,6 +50,13 @@ export const STANDBY_LIST = {
   withTexts: flag,
 };
 export type StandbyList = ValuesOf<typeof STANDBY_LIST>;
+
+/** Returns a list in which each group has the people of its shift at this time. */
+export function withShiftsAt(list: StandbyList, time: number): StandbyList {
+  const atTime = (level: StandbyLevel) => ({ ...level, ...level.shifts?.findLast(({ from }) => from <= time) });
+  const webhooks = list.webhooks.map((one) => ({ ...one, levels: one.levels.map(atTime) }));
+  return { ...list, webhooks, ownLevels: list.ownLevels.map(atTime) };
+}
 
 /** How many of one webhook's refused alerts are listed afterwards, and the length of their titles in UTF-16 units. */
 export const MAX_GAP_ALERTS = 20;

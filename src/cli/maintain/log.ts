@@ -57,6 +57,7 @@ function entryOf(entry: Entry): string {
     case 'group':
       return `group ${entry.session} ${entry.firstSeq}+${entry.commands.length} ${entry.commands[0]?.type ?? ''}`;
     case 'resolved':
+    case 'planned':
       return entryOf(entry.group);
     case 'open':
       return `open ${entry.session} ${entry.nick} (${entry.key}) at server ${entry.server}`;
@@ -87,6 +88,7 @@ function entryOf(entry: Entry): string {
     case 'sign-in-rules':
     case 'sweep':
     case 'expire-messages':
+    case 'extend-schedule':
     case 'erase':
       return entry.type;
     case 'access': {

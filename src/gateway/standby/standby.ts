@@ -9,6 +9,7 @@ import type { AlertReport } from '../../chat/values/alerts';
 import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
 import { CHANNELS } from '../../chat/values/outbox';
 import type { StandbyLink, StandbyList, StandbyWebhook } from '../../chat/values/standby';
+import { withShiftsAt } from '../../chat/values/standby';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Cancel, Machine } from '../../lib/machine';
 import { Deliveries, type DeliveryOptions } from './deliveries';
@@ -218,11 +219,12 @@ export class Standby {
     }
   }
 
-  private page(outage: Outage, list: StandbyList): void {
+  private page(outage: Outage, stored: StandbyList): void {
     const { machine, log } = this.options;
     if (!outage.record.isLasting)
       log.warn('no host has reached a majority for too long, so this gateway pages by itself');
     const now = { monotonicMs: machine.clock.monotonicMs(), wallMs: machine.clock.wallMs() };
+    const list = withShiftsAt(stored, now.wallMs);
     const { rings, over } = outage.step(list, this.isStale, now);
     this.saved.isOutdated ||= !outage.record.isLasting || rings.length > 0;
     outage.record.isLasting = true;

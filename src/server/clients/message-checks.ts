@@ -30,8 +30,10 @@ import {
   mayNotify,
   type ResolvedGroup,
   refersToMessages,
+  resolveHandovers,
   resolveTexts,
   resolveWithHistory,
+  scheduleChangesIn,
 } from './resolve';
 
 type Found = Pick<ResolvedGroup, 'messages' | 'resolved'>;
@@ -59,6 +61,8 @@ const COMMAND_COST_BYTES = 1024;
  * person is in the command's room.
  */
 const OWNER_BYTES = 8;
+/** The cost of converting the handovers of one schedule to instants. */
+const PLAN_COST_BYTES = 256 * 1024;
 /** The maximum number of messages looked up for one group of commands. Commands that need more are refused, and must be retried. */
 const MAX_LOOKED_UP = 128;
 
@@ -112,7 +116,8 @@ export class MessageChecks {
     if (firstSeq + count - 1 <= logged) return 'repeat';
     if (!pending.accepts(session, logged, firstSeq, count, bytes.length)) return firstSeq <= logged ? 'repeat' : 'drop';
     if (messagesNeededBy(group).length > 0 || refersToMessages(group)) return 'look-up';
-    return mayNotify(chat, group) || commands.some(({ type }) => type === 'join') ? 'parse' : 'none';
+    const hasJoin = commands.some(({ type }) => type === 'join');
+    return mayNotify(chat, group) || hasJoin || scheduleChangesIn(group).length > 0 ? 'parse' : 'none';
   }
 
   /**
@@ -142,8 +147,9 @@ export class MessageChecks {
         this.next(client, waiting);
       };
       const onFound = (found: Found, readBytes: number) => {
-        if (work !== 'look-up' && found.resolved.length === 0) this.onChecked(client, group, bytes);
-        else this.propose(client, { group, erasedAt, ...found });
+        const plans = resolveHandovers(this.context.chat, actor, group, this.context.logClock.now.time);
+        if (work !== 'look-up' && found.resolved.length + plans.length === 0) this.onChecked(client, group, bytes);
+        else this.propose(client, { group, erasedAt, ...found, plans });
         finish(readBytes);
       };
       const parse = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, actor, group) }, 0);
@@ -156,7 +162,8 @@ export class MessageChecks {
     this.waiting.set(client, waiting);
     // Charge for the worst case, in which the text contains a keyword of every person who has keywords.
     const commandCost = COMMAND_COST_BYTES + OWNER_BYTES * chat.table(Settings).customIndex.owners.size;
-    const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
+    const planCost = PLAN_COST_BYTES * scheduleChangesIn(group).length;
+    const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands) + planCost;
     if (checks.isOverdrawn(budgetOwner)) this.onSlowed(group.session);
     isLate = checks.enqueue(group.session, start, budgetOwner, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;
     return isLate;

@@ -14,13 +14,17 @@ import {
 } from '../../chat/api/commands';
 import { resolveMentions } from '../../chat/features/notifications/named-mentions';
 import { Threads, threadKey } from '../../chat/features/notifications/threads';
+import { planHandovers } from '../../chat/features/on-call/handover-times';
+import { type ScheduleFields, timingOf } from '../../chat/features/on-call/schedule-changes';
 import { Settings } from '../../chat/features/settings/settings';
 import { isReachable } from '../../chat/rules/visibility';
 import { listenersOf } from '../../chat/state/rooms';
+import type { HandoverPlan } from '../../chat/state/schedules';
 import type { ChatState } from '../../chat/state/state';
 import type { Actor } from '../../chat/values/actor';
 import { textOfReport } from '../../chat/values/alerts';
 import { textOfCards } from '../../chat/values/cards';
+import { MAX_PLANS } from '../../chat/values/limits';
 import { mayMention } from '../../chat/values/mentions';
 import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/values/notified';
 import type { WhichRoom } from '../../chat/values/room-address';
@@ -30,7 +34,7 @@ import { editedMessage, messageAt, readPageWithLater } from '../../store/history
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../state/context';
 
-export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'resolved' }>, 'type'>;
+export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'planned' }>, 'type'>;
 type Store = Pick<ServerContext, 'chat' | 'history'>;
 
 /**
@@ -222,15 +226,36 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
   return { root, answered, writers: [...new Set([answered, first?.author ?? 0, ...repliers])].slice(0, max) };
 }
 
+/** The commands of a group that set a schedule, as far as one log entry can hold their handovers. */
+export function scheduleChangesIn({ commands }: Group): readonly ScheduleFields[] {
+  return commands
+    .flatMap(carriedBy)
+    .filter((one) => one.type === 'set-schedule')
+    .slice(0, MAX_PLANS);
+}
+
+/**
+ * Converts the handovers that these commands name to instants, by this server's time zone data (ADR 105).
+ * @param time the log's wall time
+ */
+export function resolveHandovers(chat: ChatState, actor: Actor, group: Group, time: number): readonly HandoverPlan[] {
+  return scheduleChangesIn(group).flatMap((fields) => {
+    const timing = timingOf({ state: chat, actor, time }, fields);
+    return 'code' in timing ? [] : planHandovers(timing);
+  });
+}
+
 /**
  * Builds the log entries for a group of commands. The group is split into several entries if its resolved mentions and
  * threads would make a single entry too large.
  */
 export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { readonly group: Group }>[] {
-  const { group, resolved } = whole;
+  const { plans, ...facts } = whole;
+  const { group, resolved } = facts;
   const values = resolved.reduce((sum, one) => sum + toRow(Resolution, one).flat(2).length, 0);
   const count = countOfAll(group.commands);
-  if (values <= MAX_RESOLVED || count < 2) return [{ ...whole, type: 'resolved' }];
+  if (values <= MAX_RESOLVED || count < 2)
+    return [plans.length > 0 ? { ...whole, type: 'planned' } : { ...facts, type: 'resolved' }];
   const middle = group.firstSeq + (count >> 1);
   return [sliceOf(whole, group.firstSeq, middle), sliceOf(whole, middle, group.firstSeq + count)].flatMap(entriesOf);
 }

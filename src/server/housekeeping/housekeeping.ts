@@ -1,8 +1,9 @@
 /**
  * A server's periodic tasks. It corrects the online status of sessions in the log, and notifies its clients when the majority is
- * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
+ * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits and further handovers, and ends expired sessions.
  */
 
+import { nextExtension } from '../../chat/features/on-call/handover-times';
 import { isGatewaySession } from '../../chat/rules/feature';
 import { signInRules } from '../../chat/rules/identity-state';
 import type { Applied } from '../../chat/state/applied';
@@ -173,7 +174,20 @@ export class Housekeeping {
     const steadyMs = now - Math.max(this.outageAtMs, logClock.downtimeAddedAtMs);
     const maySweep = this.context.view().role === 'leader' && steadyMs >= 2 * options.limits.server.touchMs;
     if (maySweep && isSweepDue(chat, logClock.now)) propose([encodeEntry({ type: 'sweep' })]);
+    if (maySweep) this.extendSchedules();
     if (leads) expireOverdueMessages(this.context);
+  }
+
+  private extendSchedules(): void {
+    const { chat, logClock, log, propose } = this.context;
+    const { extension, isZoneKnown } = nextExtension(chat, logClock.now.time) ?? {};
+    if (!extension) return;
+    if (!isZoneKnown)
+      log(
+        'warn',
+        `this version of Node knows no time zone ${extension.timeZone}, so a handover may be an hour off; upgrade Node`,
+      );
+    propose([encodeEntry({ type: 'extend-schedule', ...extension })]);
   }
 
   /**

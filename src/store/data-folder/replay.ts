@@ -171,7 +171,7 @@ class Replay {
         this.unapplied.set(keyAt(at), { time, messages: this.messagesIn(session, command, time) });
       return adjusted;
     });
-    if (entry.type !== 'resolved') return this.apply(round, batch, [{ ...group, commands }]);
+    if (!('resolved' in entry)) return this.apply(round, batch, [{ ...group, commands }]);
     const resolved = entry.resolved.map((one) =>
       this.dropped.has(`${session} ${one.seq}`) ? { ...one, thread: undefined, early: undefined } : one,
     );
@@ -228,6 +228,6 @@ class Replay {
 }
 
 function groupOf(entry: Entry): Group | undefined {
-  if (entry.type === 'resolved') return entry.group;
+  if ('resolved' in entry) return entry.group;
   return entry.type === 'group' ? entry : undefined;
 }

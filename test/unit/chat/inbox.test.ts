@@ -125,6 +125,7 @@ test('when a group of commands is split into log entries, a long room name is no
   const group = world.group(ALICE, ...Array(128).fill(say('x'.repeat(60_000), '@bob '.repeat(40))));
   const entries = entriesOf({
     group,
+    plans: [],
     messages: [],
     erasedAt: 0,
     resolved: resolveTexts(world.state, asPerson(keyFor(ALICE)), group),

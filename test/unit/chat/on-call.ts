@@ -3,7 +3,7 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { asPerson } from '../../../src/chat/values/actor';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
-import { resolveTexts } from '../../../src/server/clients/resolve';
+import { resolveHandovers, resolveTexts } from '../../../src/server/clients/resolve';
 import { keyFor } from '../../support/people';
 import { ALICE, BOB, code, type Done, id, World } from './world';
 
@@ -41,12 +41,15 @@ export function team(version?: number): World {
   return world;
 }
 
-/** Applies a command with the mentions that a server would find. */
+/** Applies a command with the mentions and handovers that a server would find. */
 export function post(world: World, session: string, command: Command): Done {
   const { state } = world;
   const group = world.group(session, command);
-  const resolved = resolveTexts(state, asPerson(state.sessions.get(session)?.person ?? ''), group);
-  return world.apply({ type: 'resolved', group, messages: [], erasedAt: state.lastErasure.round, resolved });
+  const actor = asPerson(state.sessions.get(session)?.person ?? '');
+  const resolved = resolveTexts(state, actor, group);
+  const plans = resolveHandovers(state, actor, group, world.timeMs + world.jumpMs);
+  const facts = { group, messages: [], erasedAt: state.lastErasure.round, resolved };
+  return world.apply(plans.length > 0 ? { type: 'planned', ...facts, plans } : { type: 'resolved', ...facts });
 }
 
 export function nicksOf({ state }: World, numbers: readonly number[] = []): string {

@@ -16,14 +16,7 @@ import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNamed, groupNumbered } from '../../state/user-groups';
-import {
-  ALERT_REPORT,
-  type AlertReport,
-  MAX_ALERT_LABEL_UNITS,
-  SEVERITIES,
-  Severity,
-  STALE_MS,
-} from '../../values/alerts';
+import { ALERT_REPORT, type AlertReport, SEVERITIES, Severity, STALE_MS } from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
 import { VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
@@ -31,12 +24,12 @@ import { MAX_HEARTBEAT_SECONDS, MAX_STRING_BYTES, MIN_HEARTBEAT_SECONDS } from '
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
 import { nameIn } from '../../values/room-address';
-import { clipped, refuseText } from '../../values/text';
+import { refuseText } from '../../values/text';
 import { destinationOf } from '../messages/messages';
 import { setAlertGroup } from '../on-call/paging';
 import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
-import { byImportance, highestSeverity, updateCard } from './card-messages';
+import { byImportance, highestSeverity, titleOfCard, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
@@ -148,8 +141,6 @@ const heartbeat = command('heartbeat', {}, (): Result => refuse('empty-text', 'm
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
-const titleOf = ({ content }: AlertCard) => clipped(content.title ?? content.text ?? '', MAX_ALERT_LABEL_UNITS);
-
 /**
  * Whether a card's monitor has stopped repeating its alerts. The alerts of the servers and of heartbeats are never
  * stale: they are not repeated, and resolve by themselves.
@@ -197,7 +188,7 @@ const alertList = query('alerts', {
     return cards.flatMap((card) => {
       const ofCard = {
         index: card.index,
-        title: titleOf(card),
+        title: titleOfCard(card),
         sender: state.personNumbered(card.author)?.nick ?? NOTICE_SENDER_NICK,
       };
       const alerts = state
@@ -231,7 +222,7 @@ const cardList = query('alert-cards', {
       const lastAt = most('lastAt') || card.since;
       return {
         index: card.index,
-        title: titleOf(card),
+        title: titleOfCard(card),
         severity: highestSeverity(alerts),
         since: card.since,
         lastAt,

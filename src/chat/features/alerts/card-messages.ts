@@ -16,6 +16,7 @@ import {
   type AlertStatus,
   formatListedAlerts,
   isAtLeast,
+  MAX_ALERT_LABEL_UNITS,
   MAX_LISTED_ALERTS,
   SEVERITIES,
   type Severity,
@@ -27,7 +28,7 @@ import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
-import { isLongerThan, shorten, utf8Length } from '../../values/text';
+import { clipped, isLongerThan, shorten, utf8Length } from '../../values/text';
 
 /**
  * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as
@@ -187,4 +188,9 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   });
   const thread = { root: target, answered: 0, writers: [] };
   if (sender) application.notify(asPerson(sender.key), { seq: 0, part: 0, mentions: [], keyword: [], thread });
+}
+
+/** One line that names a card in a list. */
+export function titleOfCard({ content }: AlertCard): string {
+  return clipped(content.title ?? content.text ?? '', MAX_ALERT_LABEL_UNITS);
 }

@@ -27,7 +27,7 @@ import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MINUTE_MS } from '../../values/limits';
-import { type ContactMethod, channelOf } from '../outbox/contact-methods';
+import { type ContactMethod, channelOf, rulesOf } from '../outbox/contact-methods';
 import { confirmedMethodsOf } from '../outbox/pager-state';
 import { contactMethodProblem, noSenderFor, senderOf } from '../outbox/senders';
 
@@ -64,6 +64,11 @@ export function workingContactMethods(state: ChatState, { key }: Person): readon
     const problem = contactMethodProblem(state, key, method);
     return problem === '' || (isRestarting && problem === noSenderFor(channelOf(method)));
   });
+}
+
+/** The kinds of the contact methods through which a page would reach a person, for display. */
+export function contactKindsOf(state: ChatState, person: Person): readonly string[] {
+  return [...new Set(workingContactMethods(state, person).map((one) => rulesOf(one).title))];
 }
 
 /**

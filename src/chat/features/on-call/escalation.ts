@@ -209,6 +209,12 @@ export function duePage(state: ChatState, key: string, now: Now): Page | undefin
   return facts && decide(facts, facts.now);
 }
 
+/** The numeric IDs of those whom an escalation has paged without an answer, or would page at this wall time. */
+export function peopleToPage(state: ChatState, key: string, time: number): readonly number[] {
+  const facts = situationOf(state, key, { time, monotonicTime: state.monotonicTime });
+  return facts ? [...facts.audience.people.slice(0, MAX_PAGED), ...facts.earlier] : [];
+}
+
 /** The keys of the escalations that have unowned alerts, in the same order on every server. */
 export function openEscalations(state: ChatState): readonly string[] {
   return Array.from(state.table(PagingCards).values('unowned'), String).sort();

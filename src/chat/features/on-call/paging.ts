@@ -42,9 +42,8 @@ import { Name, type PersonRef, withoutCommand } from '../../values/ids';
 import { MAX_SNOOZE_MINUTES, MIN_EXPIRY_MINUTES, MINUTE_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
-import { rulesOf } from '../outbox/contact-methods';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
-import { gapOf, levelsOf, workingContactMethods } from './coverage';
+import { contactKindsOf, gapOf, levelsOf } from './coverage';
 import { duePage, openEscalations, review, urgentRowOf } from './escalation';
 import {
   acknowledgeCard,
@@ -313,13 +312,14 @@ function rowOf(state: ChatState, { author, group, severity }: { author: number; 
   const { expiryMinutes, snooze } = state.table(PagingSettings).of(String(author));
   const [room] = pagingRoomsOf(state, author);
   const isTrusted = trustedGroupOf(state, author) !== undefined;
-  const kindsOf = (person: Person) => [
-    ...new Set(workingContactMethods(state, person).map((one) => rulesOf(one).title)),
-  ];
   const levels = (room ? levelsOf(state, groupNumbered(state, group), room, isTrusted) : []).map((level) => ({
     group: level.group.name,
     afterMinutes: level.afterMs / MINUTE_MS,
-    people: level.recipients.map(({ person, obstacle }) => ({ nick: person.nick, by: kindsOf(person), why: obstacle })),
+    people: level.recipients.map(({ person, obstacle }) => ({
+      nick: person.nick,
+      by: contactKindsOf(state, person),
+      why: obstacle,
+    })),
   }));
   return {
     ...{ sender: senderName(state, author), severity, expiryMinutes, levels, gap: gapOf(state, author)?.text },

@@ -42,7 +42,10 @@ const MAX_LISTED_CARDS = 8;
  * Refuses somebody who may not acknowledge, snooze or resolve a card. Its sender may, and so may anybody whom it has paged
  * or who owns it, even if they are silenced. All others must be members who may post in the room.
  */
-export function refuseResponder({ state, person, actor }: Request, card: MessageId & { author: number }): Result {
+export function refuseResponder(
+  { state, person, actor }: Pick<Request, 'state' | 'actor'> & { readonly person: Person },
+  card: MessageId & { author: number },
+): Result {
   const [paging] = state.table(PagingCards).ofMessage(card);
   const { recipients = [] } = (paging && state.table(AlertEscalations).get(escalationKey(paging))) || {};
   if ([card.author, paging?.owner?.person, ...recipients].includes(person.number)) return undefined;

@@ -8,21 +8,27 @@ import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
 import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
+import type { Room } from '../../state/rooms';
+import { Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
-import { UserGroups } from '../../state/user-groups';
+import { type UserGroup, UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
-import { MAX_PAGED, MINUTE_MS } from '../../values/limits';
+import { DAY_MS, MAX_PAGED, MINUTE_MS } from '../../values/limits';
 import { STANDBY_LIST, type StandbyLevel, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
 import { channelOf, isPushForm } from '../outbox/contact-methods';
 import { MailService, MailSettings } from '../outbox/mail-state';
 import { confirmedMethodsOf, Pagers } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
-import { isPaged, levelsOf, reachesSomebody } from './coverage';
+import { isPaged, levelsOf, type Recipient, reachesSomebody, recipientIn } from './coverage';
+import { availabilityIn, shiftsOf, takeovers } from './shifts';
 
 /** These bounds keep the list within one answer. An owned alert that is left out pages again, which is the safe side. */
 const MAX_ON_CALL = 2 * MAX_PAGED;
 const MAX_OWNED_OF_ALL = 1000;
+const MAX_SHIFTS = 16;
+/** A gateway pages only the admins once its list is a day old, so it needs no later shifts. */
+const SHIFTS_AHEAD_MS = 2 * DAY_MS;
 
 /** A failing contact method is listed too, because it may work again during the outage. */
 function personOf(state: ChatState, { key, number, nick }: Person): StandbyPerson {
@@ -39,14 +45,34 @@ function snoozedUntil(state: ChatState, author: number): number {
   return snooze ? toWallTime(state, snooze.until) : 0;
 }
 
+const numbersOfPaged = (recipients: readonly Recipient[]) =>
+  recipients.filter(isPaged).map(({ person }) => person.number);
+
+/**
+ * The next changes of a group's member. The state's time stands still in a quiet chat, but not beyond the schedule's `dueAt`,
+ * so they are counted from there.
+ */
+function comingShifts(state: ChatState, group: UserGroup, room: Room): StandbyLevel['shifts'] {
+  const schedule = scheduleOf(state, group);
+  if (!schedule) return undefined;
+  const until = Math.max(state.time, schedule.dueAt) + SHIFTS_AHEAD_MS;
+  return takeovers(shiftsOf(schedule, availabilityIn(state), until))
+    .slice(0, MAX_SHIFTS)
+    .map(({ from, person }) => ({
+      from,
+      people: numbersOfPaged([recipientIn(state, state.personNumbered(person) as Person, room, true)]),
+    }));
+}
+
 /** The groups that a trusted sender pages, and whether a page would reach somebody in them. */
 function routeOf(state: ChatState, author: number) {
   const [room] = pagingRoomsOf(state, author);
   const groups = room ? levelsOf(state, trustedGroupOf(state, author), room, true) : [];
   const levels = groups.map(
-    ({ afterMs, recipients }): StandbyLevel => ({
+    ({ group, afterMs, recipients }): StandbyLevel => ({
       afterMs,
-      people: recipients.filter(isPaged).map(({ person }) => person.number),
+      people: numbersOfPaged(recipients),
+      shifts: comingShifts(state, group, room as Room),
     }),
   );
   return { room, levels, isCovered: groups.some(reachesSomebody) };
@@ -87,9 +113,13 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
 export function hasNewStandbyList(state: ChatState): boolean {
   const confirmed = state.table(Pagers).changesOf('unconfirmedUntil', 'method');
   const addresses = state.table(MailSettings).changesOf('setAt');
-  return [state.table(AlertGroups).changes, state.table(UserGroups).changes, confirmed, addresses].some(
-    ({ length }) => length > 0,
-  );
+  return [
+    state.table(AlertGroups).changes,
+    state.table(UserGroups).changes,
+    state.table(Schedules).changes,
+    confirmed,
+    addresses,
+  ].some(({ length }) => length > 0);
 }
 
 export const standbyList = query('standby-list', {
@@ -104,9 +134,9 @@ export const standbyList = query('standby-list', {
     const webhooks = webhooksOf(state, admins);
     const ownLevels = routeOf(state, 0).levels;
     const levels = [...ownLevels, ...webhooks.flatMap((one) => one.levels)].sort((a, b) => a.afterMs - b.afterMs);
-    const onCall = [...new Set(levels.flatMap(({ people }) => people))].map(
-      (one) => state.personNumbered(one) as Person,
-    );
+    const onCall = [
+      ...new Set([...levels, ...levels.flatMap(({ shifts = [] }) => shifts)].flatMap(({ people }) => people)),
+    ].map((one) => state.personNumbered(one) as Person);
     const reachable = (people: readonly Person[]) =>
       people.map((one) => personOf(state, one)).filter(({ methods }) => methods.length > 0);
     const kept = reachable(onCall).slice(0, MAX_ON_CALL);

@@ -20,6 +20,7 @@ import { requireAdmin } from '../../rules/preconditions';
 import { maySeeGroups } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
 import { isBot, type Person } from '../../state/people';
+import { presentAndFutureMembers, Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { groupNamed, groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
 import { Name, type PersonRef } from '../../values/ids';
@@ -38,7 +39,9 @@ import { type AdminResult, adminCommand } from '../rooms/moderation';
 /** How many members of a group the audit log names. */
 const MAX_AUDITED_NAMES = 16;
 
-const withoutAt = (name: string) => name.replace(/^@/, '');
+type Asker = Pick<Request, 'state' | 'actor'>;
+
+export const withoutAt = (name: string) => name.replace(/^@/, '');
 
 /**
  * Whether a person may be in a group. An invitee may, even before joining. An anonymous user may not, because anybody
@@ -47,17 +50,21 @@ const withoutAt = (name: string) => name.replace(/^@/, '');
 export const mayBeMember = (person: Person) => person.role !== 'anonymous' && !isBot(person);
 export const mayBeManager = ({ role }: Person) => role === 'admin' || role === 'member' || role === 'bot';
 
-function findGroup(state: ChatState, name: string): UserGroup | Refusal {
+export function findGroup(state: ChatState, name: string): UserGroup | Refusal {
   return groupNamed(state, withoutAt(name)) ?? refuse('no-such-group', withoutAt(name));
 }
 
-function newGroup({ state, actor }: Request, name: string): Omit<UserGroup, 'number'> | Refusal {
+/** Finds a group that the sender may manage. If it does not exist and they may create it, returns a new one with the number 0. */
+export function groupToManage({ state, actor }: Asker, written: string): UserGroup | Refusal {
+  const name = withoutAt(written);
+  const known = maySeeGroups(state, actor) ? groupNamed(state, name) : undefined;
+  if (known) return mayManageGroup(state, actor, known) ? known : refuse('only-group-managers', known.name);
   const refusal = requireAdmin(state, actor, 'create-groups');
   if (refusal) return refusal;
   if (state.table(UserGroups).size >= MAX_USER_GROUPS) return refuse('too-many-groups', MAX_USER_GROUPS);
   if (WHOLE_ROOM_NAME.test(name)) return refuse('name-for-whole-room', name);
   const shown = nickName(name, state.limits) as string;
-  return refuseNick(state, name, '') ?? { name: shown, members: [], managers: [], fallback: undefined };
+  return refuseNick(state, name, '') ?? { number: 0, name: shown, members: [], managers: [], fallback: undefined };
 }
 
 /**
@@ -65,11 +72,10 @@ function newGroup({ state, actor }: Request, name: string): Omit<UserGroup, 'num
  * refuses.
  */
 function findAll(
-  { state, actor, application }: Request,
+  { state, actor }: Asker,
   nicks: readonly PersonRef[],
   refuseOne: (person: Person) => Result,
 ): readonly Person[] | Refusal {
-  application.work.chargeScan(actor.person, nicks.length);
   const people = new Set<Person>();
   for (const nick of nicks) {
     const found = findPresent(state, typeof nick === 'string' ? withoutAt(nick) : nick, actor);
@@ -81,7 +87,11 @@ function findAll(
   return [...people];
 }
 
-function formatNames(people: readonly Person[]): string {
+export function findMembers(asker: Asker, nicks: readonly PersonRef[]): readonly Person[] | Refusal {
+  return findAll(asker, nicks, (one) => (mayBeMember(one) ? undefined : refuse('not-for-groups', one.nick)));
+}
+
+export function formatNames(people: readonly Person[]): string {
   const more = people.length > MAX_AUDITED_NAMES ? ` and ${people.length - MAX_AUDITED_NAMES} more` : '';
   const named = people.slice(0, MAX_AUDITED_NAMES).map(({ nick }) => nick);
   return `${named.join(', ') || 'nobody'}${more}`;
@@ -93,11 +103,12 @@ const setGroup = command(
   (request, { group: name, nicks, change }): Result => {
     const { application, state, actor, author } = request;
     const known = maySeeGroups(state, actor) ? groupNamed(state, withoutAt(name)) : undefined;
-    if (known && !mayManageGroup(state, actor, known)) return refuse('only-group-managers', known.name);
     if (!known && change === 'remove') return refuse('no-such-group', withoutAt(name));
-    const group = known ?? newGroup(request, withoutAt(name));
+    const group = groupToManage(request, name);
     if ('code' in group) return group;
-    const named = findAll(request, nicks, (one) => (mayBeMember(one) ? undefined : refuse('not-for-groups', one.nick)));
+    if (scheduleOf(state, group)) return refuse('group-has-schedule', group.name);
+    application.work.chargeScan(actor.person, nicks.length);
+    const named = findMembers(request, nicks);
     if ('code' in named) return named;
     const kept = change ? group.members.flatMap((one) => state.personNumbered(one) ?? []) : [];
     application.work.chargeScan(actor.person, kept.length);
@@ -123,6 +134,7 @@ const setManagers = adminCommand(
   (request, { group: name, nicks }): AdminResult => {
     const group = findGroup(request.state, name);
     if ('code' in group) return group;
+    request.application.work.chargeScan(request.actor.person, nicks.length);
     const people = findAll(request, nicks, (one) =>
       mayBeManager(one) ? undefined : refuse('not-a-manager', one.nick),
     );
@@ -145,7 +157,9 @@ const setFallback = adminCommand(
     const next = other === '' ? undefined : findGroup(state, other);
     if (next && 'code' in next) return next;
     if (next === group) return refuse('own-fallback');
-    const added = withFallbacks(state, next).flatMap((one) => (one === group ? [] : one.members));
+    const added = withFallbacks(state, next).flatMap((one) =>
+      one === group ? [] : presentAndFutureMembers(state, one),
+    );
     const refusal = refuseOnCall(state, group.number, added);
     if (refusal) return refusal;
     state.table(UserGroups).put({ ...group, fallback: next && { group: next.number, afterMinutes } });
@@ -164,6 +178,7 @@ const removeGroup = adminCommand('remove-group', { group: Name }, ({ state }, { 
   const [rule] = rules.filter((one) => one.group === group.number).sort((a, b) => a.author - b.author);
   if (rule) return refuse('group-gets-alerts', group.name, senderName(state, rule.author));
   groups.delete(UserGroups.key(group));
+  state.table(Schedules).delete(UserGroups.key(group));
   return `removed the group @${group.name}`;
 }).publish('remove a group, which frees its name; for admins');
 

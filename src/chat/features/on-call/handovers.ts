@@ -1,0 +1,252 @@
+/**
+ * Keeps a group's member equal to the person whom its schedule puts on call, and tells the people concerned (ADR 105). Like
+ * the controller for alerts, it compares what should be with what is, so it does not matter why or how late it runs.
+ */
+
+import { counted, formatDuration } from '../../../lib/format';
+import { count, type Of, typed } from '../../../lib/schema';
+import type { Application, Request } from '../../rules/application';
+import { allowsUrgent, UrgentMessages } from '../../rules/escalations';
+import type { Now } from '../../rules/feature';
+import { tell, tellAdmins } from '../../rules/notices';
+import { alertGroupOf, pagingRoomsOf, senderName, trustedGroupOf, withFallbacks } from '../../rules/paging-rights';
+import { hasAccess, isLockedOut, mayRead, maySee } from '../../rules/visibility';
+import { AlertCards, AlertGroups } from '../../state/alerts';
+import { PagingSettings, toWallTime } from '../../state/paging';
+import type { Person } from '../../state/people';
+import { retentionOf } from '../../state/retention';
+import { HANDOVER_PLAN, hasSameTiming, peopleIn, type Schedule, Schedules, scheduleOf } from '../../state/schedules';
+import type { ChatState } from '../../state/state';
+import { groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
+import { asPerson } from '../../values/actor';
+import { OBSTACLES, type PagingObstacle } from '../../values/coverage';
+import { DAY_MS, MAX_HANDOVERS } from '../../values/limits';
+import { addDays, formatInUtc, formatLocalTime } from '../../values/local-times';
+import { roomLabel } from '../../values/names';
+import { recipientIn, workingContactMethods } from './coverage';
+import { timingAfter } from './handover-times';
+import { openAlertsOf } from './open-alerts';
+import { advance, availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
+
+/** How long before a shift its person is told of it. */
+const NOTICE_MS = DAY_MS;
+/** How many cards, and how many maintenance windows, the notice of a handover lists. */
+const MAX_LISTED = 10;
+
+/** The leader adds further handovers to the schedule of the group with this ID. The entry is ignored unless they follow the ones that it has. */
+export const ExtendSchedule = typed('extend-schedule', { schedule: count, ...HANDOVER_PLAN });
+
+export function applyExtendSchedule(application: Application, entry: Of<typeof ExtendSchedule>): void {
+  const schedule = scheduleOf(application.state, { number: entry.schedule });
+  if (!schedule || !hasSameTiming(entry, timingAfter(schedule))) return;
+  const handovers = [...schedule.handovers, ...entry.handovers];
+  if (handovers.length <= MAX_HANDOVERS) applySchedule(application, { ...schedule, handovers });
+}
+
+// ---- What should be -----------------------------------------------------------------------------------------------
+
+/** Returns a schedule without those who have left the chat; undefined if its rotation is then empty. */
+function withoutRemoved(state: ChatState, schedule: Schedule): Schedule | undefined {
+  const stays = (person: number) => (state.personNumbered(person)?.state ?? 'removed') !== 'removed';
+  const rest = {
+    ...schedule,
+    people: schedule.people.filter(stays),
+    overrides: schedule.overrides.filter(({ person }) => stays(person)),
+  };
+  if (rest.people.length === 0) return undefined;
+  const holder = stays(rest.holder) ? rest.holder : (rest.people.find(availabilityIn(state)) ?? rest.people[0]);
+  return { ...rest, holder: holder as number };
+}
+
+/** Returns a schedule as it should be at `time`, with its shifts of the next day and the one after them. */
+export function presentStateOf(state: ChatState, stored: Schedule, time: number) {
+  const isAvailable = availabilityIn(state);
+  const remaining = withoutRemoved(state, stored);
+  if (!remaining) return undefined;
+  const advanced = advance(remaining, time, isAvailable);
+  const shifts = shiftsOf(advanced, isAvailable, time + NOTICE_MS + 1);
+  const limits = [...advanced.handovers, ...advanced.overrides.flatMap(({ from, to }) => [from, to])];
+  const dueTimes = limits.flatMap((at) => [at - NOTICE_MS, at]).filter((at) => at > time);
+  const schedule: Schedule = {
+    ...advanced,
+    notified: [...new Set(takeovers(shifts).map(({ person }) => person))],
+    skipped: peopleIn(advanced).filter((one) => !isAvailable(one)),
+    dueAt: Math.min(Number.MAX_SAFE_INTEGER, ...dueTimes),
+  };
+  return { schedule, shifts, onCall: (shifts[0] as Shift).person };
+}
+
+function isOutOfDate(state: ChatState, stored: Schedule, time: number): boolean {
+  const { schedule, onCall } = presentStateOf(state, stored, time) ?? {};
+  const { members } = groupNumbered(state, stored.group) as UserGroup;
+  const facts = (one: Schedule) => [one.since, one.dueAt, peopleIn(one), one.notified, one.skipped].join(' ');
+  return !schedule || members.join() !== String(onCall) || facts(schedule) !== facts(stored);
+}
+
+export function outOfDateSchedules(state: ChatState, { time }: Pick<Now, 'time'>): readonly Schedule[] {
+  const rows = state.table(Schedules).rows();
+  return rows.filter((one) => isOutOfDate(state, one, time)).sort((a, b) => a.group - b.group);
+}
+
+// ---- Making it so -------------------------------------------------------------------------------------------------
+
+/** Applies every schedule that a change of an account, or the time, has put out of date. */
+export function applySchedules(application: Application): void {
+  for (const schedule of outOfDateSchedules(application.state, application)) applySchedule(application, schedule);
+}
+
+/** Like `applySchedules`, after a command that may have changed who can take a shift. */
+export function applyAccountChange({ application, state, actor }: Request): void {
+  const sizes = state
+    .table(Schedules)
+    .rows()
+    .map((one) => peopleIn(one).length + one.handovers.length);
+  application.work.chargeScan(
+    actor.person,
+    sizes.reduce((sum, size) => sum + size, 0),
+  );
+  applySchedules(application);
+}
+
+/** Like `applySchedules`, if the time has come for one. This runs before each round, so no alert pages somebody whose shift is over. */
+export function applyDueSchedules(application: Application): void {
+  const times = [...application.state.table(Schedules).values('dueAt')];
+  if (times.some((at) => Number(at) <= application.time)) applySchedules(application);
+}
+
+/** Stores a schedule that may have changed, puts its present person on call, and sends the notices that are due. */
+export function applySchedule(application: Application, stored: Schedule): void {
+  const { state, time } = application;
+  const group = groupNumbered(state, stored.group) as UserGroup;
+  const present = presentStateOf(state, stored, time);
+  reportAbsences(application, group, stored, present?.schedule);
+  if (!present) return void state.table(Schedules).delete(Schedules.key(stored));
+  const { schedule, shifts, onCall } = present;
+  state.table(Schedules).put(schedule);
+  if (group.members.join() !== String(onCall)) handOver(application, group, schedule, onCall);
+  for (const person of schedule.notified.filter((one) => !stored.notified.includes(one))) {
+    const { from } = takeovers(shifts).find((one) => one.person === person) as Shift;
+    const when = `in ${formatDuration(from - time)}, at ${formatTimeIn(schedule, from)}`;
+    tellScheduled(application, group, person, () => `You go on call in @${group.name} ${when}.`, { warns: true });
+  }
+}
+
+function reportAbsences(application: Application, group: UserGroup, before: Schedule, after: Schedule | undefined) {
+  const { state } = application;
+  const of = `the schedule of @${group.name}`;
+  const lines = peopleIn(before).flatMap((number) => {
+    const person = state.personNumbered(number);
+    if (!person) return `An invitation has expired, so its person has left ${of}.`;
+    if (person.state === 'removed') return `${person.nick} was removed, and has left ${of}.`;
+    const isSkipped = after?.skipped.includes(number) && !before.skipped.includes(number);
+    return isSkipped ? `${person.nick} cannot sign in, and is skipped in ${of} until that changes.` : [];
+  });
+  if (!after) lines.push(`Nobody is left in its rotation, so ${of} has ended. Set a new one with /schedule.`);
+  if (lines.length > 0) tellAdmins(application, lines.join('\n'));
+}
+
+function handOver(application: Application, group: UserGroup, schedule: Schedule, next: number): void {
+  const { state, time } = application;
+  state.table(UserGroups).put({ ...group, members: [next] });
+  for (const previous of group.members.filter((one) => one !== next))
+    tellScheduled(
+      application,
+      group,
+      previous,
+      (nameOf) => `${nameOf(next)} is on call in @${group.name} now, and you are not.`,
+    );
+  const [end] = takeovers(shiftsOf(schedule, availabilityIn(state)));
+  const until = end ? `, until ${formatTimeIn(schedule, end.from)}` : '';
+  const open = openWorkFor(state, group, state.personNumbered(next) as Person, time);
+  const lines = [`You are on call in @${group.name} now${until}.`, ...open];
+  tellScheduled(application, group, next, () => lines.join('\n'), { warns: true });
+
+  // The next sweep follows at once, and pages the new person for everything that nobody has answered.
+  application.cleanUp = 'partial';
+  const messages = state.table(UrgentMessages);
+  for (const row of messages.find('state', 'waiting'))
+    if (row.groups.some((one) => one.group === group.number)) messages.put({ ...row, dueAt: time });
+}
+
+// ---- Notices ------------------------------------------------------------------------------------------------------
+
+/** Formats an instant in the schedule's zone if it is a handover, whose local time is known, and otherwise in UTC. */
+export function formatTimeIn({ handovers, start, days, timeZone }: Schedule, instant: number): string {
+  const at = handovers.indexOf(instant);
+  return at < 0 ? formatInUtc(instant) : formatLocalTime(addDays(start, at * days), timeZone);
+}
+
+/** The numeric IDs of the webhooks whose alerts page a group, at once or as a fallback. */
+function webhooksPaging(state: ChatState, { number }: UserGroup): readonly number[] {
+  const rules = state.table(AlertGroups).rows();
+  const pages = (author: number) =>
+    withFallbacks(state, alertGroupOf(state, author)).some((one) => one.number === number);
+  return rules.flatMap(({ author }) => (pages(author) ? author : [])).sort((a, b) => a - b);
+}
+
+/** Why a page for this group would not wake a person; undefined if it would. */
+export function obstacleToPage(state: ChatState, group: UserGroup, person: Person): PagingObstacle | undefined {
+  if (person.state === 'invited') return 'not-joined';
+  if (isLockedOut(state, person.number)) return 'locked-out';
+  const trusted = webhooksPaging(state, group).filter((author) => trustedGroupOf(state, author));
+  const rooms = trusted.flatMap((author) => pagingRoomsOf(state, author));
+  if (rooms.some((room) => recipientIn(state, person, room, true).obstacle === 'outside')) return 'outside';
+  if (workingContactMethods(state, person).length === 0) return 'no-device';
+  return allowsUrgent(state, person.key) ? undefined : 'declined';
+}
+
+const ADVICE: Readonly<Partial<Record<PagingObstacle, string>>> = {
+  outside: 'Ask an admin to add you to the rooms of its alerts.',
+  'no-device': 'Add a pager with /pager, or turn on push notifications.',
+  declined: 'Enter /allow-urgent on.',
+};
+
+/**
+ * Posts a notice about a schedule to a person.
+ * @param write gets a function that names somebody, unless the reader is a guest who may not know of them
+ * @param options.warns whether to add a warning if no page would reach the person
+ */
+export function tellScheduled(
+  application: Application,
+  group: UserGroup,
+  number: number,
+  write: (nameOf: (person: number) => string) => string,
+  { warns = false } = {},
+): void {
+  const { state } = application;
+  const person = state.personNumbered(number);
+  if (!person || !hasAccess(state, person.key) || person.state !== 'active') return;
+  const nameOf = (other: number) => {
+    const found = state.personNumbered(other);
+    return found && maySee(state, person.key, found.key) ? found.nick : 'Somebody else';
+  };
+  const obstacle = warns ? obstacleToPage(state, group, person) : undefined;
+  const warning = obstacle && `Warning: a page may not reach you: ${person.nick} ${OBSTACLES[obstacle]}.`;
+  const lines = [write(nameOf), ...(warning ? [`${warning} ${ADVICE[obstacle] ?? ''}`.trim()] : [])];
+  tell(application, person.key, lines.join('\n'));
+}
+
+/** Describes what is firing, owned and snoozed at the webhooks that page a group, as far as this person may read it. */
+function openWorkFor(state: ChatState, group: UserGroup, person: Person, time: number): readonly string[] {
+  const actor = asPerson(person.key);
+  const authors = webhooksPaging(state, group);
+  const cards = authors.flatMap((author) => state.table(AlertCards).find('author', author));
+  const rows = openAlertsOf({ state, actor, time }, cards, MAX_LISTED);
+  const lines = rows.map(({ room, index, title, sender, state: phase, owner, until }) => {
+    const found = state.roomsByKey.get(state.resolveRoom(person.key, room) ?? '');
+    const what = found && retentionOf(state, found) === 0 ? title : `an alert of ${sender}`;
+    const by = owner ? ` by ${owner.nick}` : '';
+    const how = { unowned: 'nobody owns it', quiet: 'pages nobody', acknowledged: `acknowledged${by}` };
+    const status = phase === 'snoozed' ? `snoozed${by} for ${formatDuration((until ?? time) - time)} more` : how[phase];
+    return `- ${what} (${roomLabel(room)}, message ${index}): ${status}`;
+  });
+  const windows = authors.flatMap((author) => {
+    const { snooze } = state.table(PagingSettings).of(String(author));
+    if (!snooze || !pagingRoomsOf(state, author).some(({ key }) => mayRead(state, actor, key))) return [];
+    const left = formatDuration(toWallTime(state, snooze.until) - time);
+    return `All alerts of ${senderName(state, author)} are snoozed for ${left} more.`;
+  });
+  const total = rows.length + (rows.at(-1)?.more ?? 0);
+  const head = total === 0 ? 'Nothing is firing.' : `${counted(total, 'open alert')}; /oncall shows them all:`;
+  return [head, ...lines, ...windows.slice(0, MAX_LISTED)];
+}

@@ -1,0 +1,222 @@
+/** The commands that set a group's rotation and its overrides (ADR 105). */
+
+import { formatDuration } from '../../../lib/format';
+import { count, nameOrId, optional, textTo } from '../../../lib/schema';
+import type { Request } from '../../rules/application';
+import { command, feature, type Result } from '../../rules/feature';
+import { mayManageGroup, refuseOnCall } from '../../rules/paging-rights';
+import type { Person } from '../../state/people';
+import { hasSameTiming, type Override, peopleIn, type Schedule, Schedules, scheduleOf } from '../../state/schedules';
+import type { ChatState } from '../../state/state';
+import { type UserGroup, UserGroups } from '../../state/user-groups';
+import { VERSION_0_6 } from '../../values/cluster';
+import { Name } from '../../values/ids';
+import { DAY_MS, MAX_DAYS_AHEAD, MAX_OVERRIDES, MAX_OVERRIDES_OF_ONE, MAX_SHIFT_DAYS } from '../../values/limits';
+import { formatLocalTime, parseInstant } from '../../values/local-times';
+import { type Refusal, refuse } from '../../values/refusals';
+import { applySchedule, applySchedules, formatTimeIn, outOfDateSchedules, tellScheduled } from './handovers';
+import { alertRooms, openAlerts } from './open-alerts';
+import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
+import { onCall, preview, shiftList } from './shift-queries';
+import { availabilityIn, shiftsOf } from './shifts';
+import { findMembers, formatNames } from './user-groups';
+
+const SINCE = { since: VERSION_0_6 };
+const IsoInstant = textTo(64);
+
+// ---- The rotation -------------------------------------------------------------------------------------------------
+
+const setSchedule = command('set-schedule', SCHEDULE_FIELDS, (request, fields): Result => {
+  const { application, state, actor, author, plans } = request;
+  application.work.chargeScan(actor.person, fields.nicks.length);
+  const asker = { state, actor, time: application.time };
+  const proposed = proposedSchedule(asker, fields, (timing) => plans.find((one) => hasSameTiming(one, timing)));
+  if ('code' in proposed) return proposed;
+  const before = scheduleOf(state, proposed.group);
+  // Saving the same schedule again renews its instants, but must not fill the audit log.
+  const isSame = before && hasSameTiming(before, proposed.schedule) && orderOf(before) === orderOf(proposed.schedule);
+  const group = { ...proposed.group, number: proposed.group.number || state.newNumber() };
+  const schedule = { ...proposed.schedule, group: group.number };
+  state.table(UserGroups).put(group);
+  tellOfNewShifts(request, group, before, schedule);
+  applySchedule(application, schedule);
+  if (isSame) return;
+  const { people, days, start, timeZone } = schedule;
+  const names = formatNames(people.map((one) => state.personNumbered(one) as Person));
+  const timing = `every ${days === 1 ? 'day' : `${days} days`} from ${formatLocalTime(start, timeZone)}`;
+  application.audit(author, `set the schedule of @${group.name} to ${names}, ${timing}`);
+}).publish(
+  'let people take turns in a group; the first takes over at `start`, a local time such as 2027-01-04T09:00, and `present` is on call until then; for admins and its managers',
+);
+
+const orderOf = ({ holder, people }: Schedule) => `${holder} ${people}`;
+
+/** When a person's next turn in the rotation begins; undefined if they have none. */
+function nextTurnOf(state: ChatState, schedule: Schedule | undefined, person: number): number | undefined {
+  const [, ...coming] = schedule ? shiftsOf({ ...schedule, overrides: [] }, availabilityIn(state)) : [];
+  return coming.find((one) => one.person === person)?.from;
+}
+
+/** Tells everybody whose next turn has moved, except the sender. */
+function tellOfNewShifts(
+  request: Request,
+  group: UserGroup,
+  before: Schedule | undefined,
+  after: Schedule | undefined,
+) {
+  const { application, state, person: sender } = request;
+  const people = new Set([...(before?.people ?? []), ...(after?.people ?? [])]);
+  application.work.chargeScan(
+    sender.key,
+    people.size * ((before?.handovers.length ?? 0) + (after?.handovers.length ?? 0)),
+  );
+  for (const person of people) {
+    const from = nextTurnOf(state, after, person);
+    const isIn = after?.people.includes(person);
+    const isUnchanged = from === nextTurnOf(state, before, person) && isIn === before?.people.includes(person);
+    if (isUnchanged || person === sender.number) continue;
+    const turn = after && from ? `Your next shift begins at ${formatTimeIn(after, from)}.` : 'You are in its rotation.';
+    const what = `${after ? 'set' : 'removed'} the schedule of @${group.name}`;
+    const effect = isIn ? turn : 'You have no further shifts.';
+    tellScheduled(application, group, person, (nameOf) => `${nameOf(sender.number)} has ${what}. ${effect}`);
+  }
+}
+
+const removeSchedule = command('remove-schedule', { group: Name }, (request, { group: name }): Result => {
+  const { application, state, actor, author } = request;
+  const found = findScheduled(request, name);
+  if ('code' in found) return found;
+  const { group, schedule } = found;
+  if (!mayManageGroup(state, actor, group)) return refuse('only-group-managers', group.name);
+  state.table(Schedules).delete(Schedules.key(schedule));
+  tellOfNewShifts(request, group, schedule, undefined);
+  for (const member of group.members)
+    tellScheduled(
+      application,
+      group,
+      member,
+      () => `You stay on call in @${group.name} until somebody changes its members.`,
+    );
+  application.audit(author, `removed the schedule of @${group.name}`);
+}).publish("end a group's schedule; the person on call stays as its member; for admins and its managers");
+
+// ---- Overrides ----------------------------------------------------------------------------------------------------
+
+/** Returns the instants of an override. By default it lasts from now until the next handover. A start in the past means now. */
+function spanOf(schedule: Schedule, time: number, written: { from?: string | undefined; to?: string | undefined }) {
+  const start = written.from === undefined ? time : parseInstant(written.from);
+  if (start === undefined) return refuse('bad-instant', 'from');
+  const from = Math.max(start, time);
+  const to = written.to === undefined ? schedule.handovers.find((at) => at > from) : parseInstant(written.to);
+  if (to === undefined) return refuse('bad-instant', 'to');
+  if (to <= time) return refuse('override-in-past');
+  if (to <= from || to - from > (MAX_SHIFT_DAYS + 1) * DAY_MS) return refuse('bad-override-length', MAX_SHIFT_DAYS);
+  return from > time + MAX_DAYS_AHEAD * DAY_MS ? refuse('too-far-ahead') : { from, to };
+}
+
+function findCover(request: Request, group: UserGroup, schedule: Schedule, nick: string | number): Person | Refusal {
+  const { state, actor, person: sender } = request;
+  if (!mayCover(request, group, schedule)) return refuse('not-in-rotation', group.name);
+  const found = findMembers(request, [nick]);
+  if ('code' in found) return found;
+  const [person] = found as [Person];
+  const isManager = mayManageGroup(state, actor, group);
+  if (!isManager && person.number !== sender.number) return refuse('only-managers-assign', group.name);
+  if (person.state !== 'active' || !availabilityIn(state)(person.number)) return refuse('cannot-cover', person.nick);
+  const own = schedule.overrides.filter(({ by }) => by === sender.number);
+  if (!isManager && own.length >= MAX_OVERRIDES_OF_ONE) return refuse('too-many-overrides', MAX_OVERRIDES_OF_ONE);
+  if (schedule.overrides.length >= MAX_OVERRIDES) return refuse('too-many-overrides', MAX_OVERRIDES);
+  return refuseOnCall(state, group.number, [person.number]) ?? person;
+}
+
+/** The people who would be on call during an override if the schedule did not have it. */
+function coveredBy(state: ChatState, without: Schedule, { person, from, to }: Override): readonly number[] {
+  const shifts = shiftsOf(without, availabilityIn(state), to).filter((one) => (one.to ?? to) > from);
+  return [...new Set(shifts.map((one) => one.person))].filter((one) => one !== person);
+}
+
+function formatSpan(schedule: Schedule, { from, to }: Override, time: number): string {
+  const start = from <= time ? 'now' : formatTimeIn(schedule, from);
+  return `from ${start} until ${formatTimeIn(schedule, to)} (${formatDuration(to - Math.max(from, time))})`;
+}
+
+const addOverride = command(
+  'add-override',
+  { group: Name, nick: optional(nameOrId), from: optional(IsoInstant), to: optional(IsoInstant) },
+  (request, { group: name, nick, ...written }): Result => {
+    const { application, state, person: sender, author } = request;
+    const found = findScheduled(request, name);
+    if ('code' in found) return found;
+    const { group, schedule } = found;
+    const person = findCover(request, group, schedule, nick ?? sender.nick);
+    if ('code' in person) return person;
+    const span = spanOf(schedule, application.time, written);
+    if ('code' in span) return span;
+    const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number };
+    const covered = coveredBy(state, schedule, override);
+    const when = `in @${group.name} ${formatSpan(schedule, override, application.time)}`;
+    for (const one of covered)
+      tellScheduled(application, group, one, (nameOf) => `${nameOf(person.number)} covers for you ${when}.`);
+    const isLater = span.from > application.time;
+    const tellCover = (nameOf: (person: number) => string) =>
+      covered.length > 0 ? `You cover for ${covered.map(nameOf).join(' and ')} ${when}.` : `You are on call ${when}.`;
+    tellScheduled(application, group, person.number, tellCover, { warns: isLater });
+    // These notices say everything that those of the day before would.
+    const notified = [...schedule.notified, ...covered, person.number];
+    change(request, { ...schedule, notified, overrides: [...schedule.overrides, override] });
+    application.audit(author, `put ${person.nick} on call ${when}`);
+  },
+).publish(
+  'put yourself on call between two instants in ISO 8601, by default from now until the next handover; a manager may name somebody else',
+);
+
+const cancelOverride = command(
+  'cancel-override',
+  { group: Name, id: count },
+  (request, { group: name, id }): Result => {
+    const { application, state, person: sender, author } = request;
+    const { time } = application;
+    const found = findScheduled(request, name);
+    if ('code' in found) return found;
+    const { group, schedule } = found;
+    const override = schedule.overrides.find((one) => one.id === id);
+    if (!override) return refuse('no-such-override', group.name);
+    if (!mayCancel(request, group, override)) return refuse('only-managers-assign', group.name);
+    const since = override.from <= time ? Math.max(schedule.since, time) : schedule.since;
+    const without = { ...schedule, since, overrides: schedule.overrides.filter((one) => one !== override) };
+    const when = `in @${group.name} ${formatSpan(schedule, override, time)}`;
+    for (const one of [override.person, ...coveredBy(state, without, override)]) {
+      const effect = one === override.person ? 'You no longer cover' : 'Nobody covers for you any more';
+      tellScheduled(
+        application,
+        group,
+        one,
+        (nameOf) => `${nameOf(sender.number)} has cancelled an override. ${effect} ${when}.`,
+      );
+    }
+    change(request, without);
+    application.audit(author, `cancelled the override of ${state.personNumbered(override.person)?.nick} ${when}`);
+  },
+).publish('cancel an override that you have made; a manager may cancel any');
+
+function change({ application, actor }: Request, schedule: Schedule): void {
+  const { overrides, handovers } = schedule;
+  application.work.chargeScan(
+    actor.person,
+    peopleIn(schedule).length + overrides.length * (overrides.length + handovers.length),
+  );
+  applySchedule(application, schedule);
+}
+
+export const schedules = feature({
+  commands: [
+    { ...setSchedule, ...SINCE },
+    { ...removeSchedule, ...SINCE },
+    { ...addOverride, ...SINCE },
+    { ...cancelOverride, ...SINCE },
+  ],
+  queries: [onCall, shiftList, preview, openAlerts, alertRooms],
+  tables: [Schedules],
+  access: { guests: ['on-call', 'open-alerts', 'alert-rooms'] },
+  timedWork: { order: 10, isDue: (state, now) => outOfDateSchedules(state, now).length > 0, run: applySchedules },
+});

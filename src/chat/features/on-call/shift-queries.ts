@@ -1,0 +1,143 @@
+/** The queries that say who is on call, now and later (ADR 105). */
+
+import { toDate } from '../../../lib/format';
+import { optional, text } from '../../../lib/schema';
+import { type DateOf, listed, type QueryContext, query } from '../../rules/feature';
+import { alertGroupOf, mayManageGroup, withFallbacks } from '../../rules/paging-rights';
+import { maySeeGroups } from '../../rules/visibility';
+import { AlertGroups } from '../../state/alerts';
+import type { Person } from '../../state/people';
+import { type Schedule, scheduleOf } from '../../state/schedules';
+import type { ChatState } from '../../state/state';
+import { groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
+import { VERSION_0_6 } from '../../values/cluster';
+import { OBSTACLES } from '../../values/coverage';
+import { Name } from '../../values/ids';
+import { DAY_MS, MAX_PAGED } from '../../values/limits';
+import { explain, type Refusal, refuse } from '../../values/refusals';
+import { ON_CALL_ROW, type OnCallRow, type Responder, SHIFT_ROW, type ShiftRow } from '../../values/schedules';
+import { contactKindsOf } from './coverage';
+import { planHandovers } from './handover-times';
+import { obstacleToPage, presentStateOf } from './handovers';
+import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
+import { availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
+import { findGroup } from './user-groups';
+
+/** Four weeks from any time of today. */
+const TIMELINE_MS = 29 * DAY_MS;
+/** A preview shows each person's turn, and at least this many shifts. */
+const MIN_PREVIEWED = 6;
+
+const messageOf = (refusal: Refusal) => explain(refusal).message;
+const named = (state: ChatState, person: number) => ({ person, nick: state.personNumbered(person)?.nick ?? '' });
+const rowOf = (state: ChatState, shift: Shift): ShiftRow => ({ ...shift, ...named(state, shift.person) });
+
+/** A schedule as it is at the time of a query, which may be later than the last round. */
+function lookAt({ state, time = state.time }: QueryContext, stored: Schedule | undefined) {
+  const { schedule } = (stored && presentStateOf(state, stored, time)) ?? {};
+  return { schedule, shifts: schedule ? shiftsOf(schedule, availabilityIn(state)) : [] };
+}
+
+function onCallRow(context: QueryContext, group: UserGroup): OnCallRow {
+  const { state, actor, time = state.time } = context;
+  const { schedule, shifts } = lookAt(context, scheduleOf(state, group));
+  const responder = (number: number): Responder => {
+    const person = state.personNumbered(number) as Person;
+    return { ...named(state, number), by: contactKindsOf(state, person), why: obstacleToPage(state, group, person) };
+  };
+  const [next] = takeovers(shifts);
+  const fallback = group.fallback && groupNumbered(state, group.fallback.group);
+  return {
+    group: group.name,
+    onCall: (shifts[0] ? [shifts[0].person] : group.members.slice(0, MAX_PAGED)).map(responder),
+    until: next?.from,
+    next: next && responder(next.person),
+    fallback: fallback && { name: fallback.name, afterMinutes: group.fallback.afterMinutes },
+    rotation: schedule && {
+      people: schedule.people.map((one) => ({ ...named(state, one), isSkipped: schedule.skipped.includes(one) })),
+      ...{ days: schedule.days, start: schedule.start, timeZone: schedule.timeZone },
+    },
+    shifts: shifts.filter(({ from }) => from < time + TIMELINE_MS).map((one) => rowOf(state, one)),
+    overrides: (schedule?.overrides ?? []).map((one) => {
+      const { id, person, from, to } = one;
+      return { id, ...named(state, person), from, to, mayCancel: mayCancel(context, group, one) };
+    }),
+    mayManage: mayManageGroup(state, actor, group),
+    mayCover: schedule !== undefined && mayCover(context, group, schedule),
+  };
+}
+
+function formatOnCall({ group, onCall, until, next }: OnCallRow, dateOf: DateOf): string[] {
+  const nameOf = ({ nick, why }: Responder) => (why ? `${nick} (${OBSTACLES[why]})` : nick);
+  const then = until && next ? `, until ${dateOf(until, true)}; then ${nameOf(next)}` : '';
+  return [`@${group}: ${onCall.map(nameOf).join(', ') || 'nobody'}${then}`];
+}
+
+export const onCall = query('on-call', {
+  since: VERSION_0_6,
+  summary:
+    'who is on call, until when, and who is next, for each group that has a schedule or that alerts page; or for one group',
+  args: { group: optional(Name) },
+  row: ON_CALL_ROW,
+  advice: 'give the name of a group',
+  answer: (context, { group: name }) => {
+    const { state, actor } = context;
+    if (!maySeeGroups(state, actor)) return [];
+    if (name !== undefined) {
+      const group = findGroup(state, name);
+      return 'code' in group ? messageOf(group) : [onCallRow(context, group)];
+    }
+    const rules = state.table(AlertGroups).rows();
+    const paged = new Set(rules.flatMap(({ author }) => withFallbacks(state, alertGroupOf(state, author))));
+    return state
+      .table(UserGroups)
+      .rows()
+      .filter((group) => paged.has(group) || scheduleOf(state, group))
+      .sort((a, b) => (a.name < b.name ? -1 : 1))
+      .map((group) => onCallRow(context, group));
+  },
+  format: (rows, _, dateOf) => listed('on call', rows, (row) => formatOnCall(row, dateOf)),
+});
+
+function formatShift({ nick, from, to }: Pick<ShiftRow, 'nick' | 'from' | 'to'>, dateOf: DateOf): string {
+  return `${dateOf(from, true)}${to ? ` to ${dateOf(to, true)}` : ' and later'}: ${nick}`;
+}
+
+export const shiftList = query('shifts', {
+  since: VERSION_0_6,
+  summary: "the present shift of a group's schedule and those of at least the next 90 days, with times in ISO 8601",
+  args: { group: Name },
+  row: { nick: text, from: text, to: optional(text) },
+  answer: (context, { group: name }) => {
+    const found = findScheduled(context, name);
+    if ('code' in found) return messageOf(found);
+    const iso = (time: number) => toDate(time).toISOString();
+    return lookAt(context, found.schedule)
+      .shifts.filter(({ to }, at) => to !== undefined || at === 0)
+      .map(({ person, from, to }) => ({
+        nick: named(context.state, person).nick,
+        from: iso(from),
+        to: to === undefined ? undefined : iso(to),
+      }));
+  },
+  format: (rows, { group }, dateOf) =>
+    listed(`shifts of ${group}`, rows, ({ nick, from, to }) =>
+      formatShift({ nick, from: toDate(from).getTime(), to: to ? toDate(to).getTime() : undefined }, dateOf),
+    ),
+});
+
+export const preview = query('preview-schedule', {
+  since: VERSION_0_6,
+  summary: 'the next shifts that `set-schedule` would give with these fields',
+  args: SCHEDULE_FIELDS,
+  row: SHIFT_ROW,
+  answer: (context, fields) => {
+    const { state, time = state.time } = context;
+    if (!state.isEnabled(VERSION_0_6)) return messageOf(refuse('schedules-need-upgrade'));
+    const proposed = proposedSchedule({ ...context, time }, fields, planHandovers);
+    if ('code' in proposed) return messageOf(proposed);
+    const { shifts } = lookAt(context, proposed.schedule);
+    return shifts.slice(0, Math.max(MIN_PREVIEWED, fields.nicks.length + 1)).map((one) => rowOf(state, one));
+  },
+  format: (rows, _, dateOf) => listed('the next shifts', rows, (row) => formatShift(row, dateOf)),
+});

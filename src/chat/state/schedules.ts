@@ -1,0 +1,72 @@
+/**
+ * The schedules of groups (ADR 105). People are given by their numeric IDs. Instants are on the log's wall clock, in
+ * milliseconds since the epoch.
+ */
+
+import { count, countFrom, listOf, type Of, record, textTo, type ValuesOf } from '../../lib/schema';
+import { VERSION_0_6 } from '../values/cluster';
+import { MAX_HANDOVERS, MAX_IN_ROTATION, MAX_OVERRIDES, MAX_SHIFT_DAYS, MAX_USER_GROUPS } from '../values/limits';
+import { type Tables, table } from './table';
+import type { UserGroup } from './user-groups';
+
+/** A handover every `days` days, the first at the local time `start`. */
+const TIMING = { start: textTo(16), days: countFrom(1, MAX_SHIFT_DAYS), timeZone: textTo(64) };
+export type Timing = ValuesOf<typeof TIMING>;
+
+/** A timing with the instants of its first handovers, as one server has computed them; none if it does not know the zone. */
+export const HANDOVER_PLAN = { ...TIMING, handovers: listOf(count, MAX_HANDOVERS) };
+export type HandoverPlan = ValuesOf<typeof HANDOVER_PLAN>;
+
+/** `id` is unique among all overrides, and `by` is who has made it. */
+const Override = record({ id: count, person: count, from: count, to: count, by: count });
+export type Override = Of<typeof Override>;
+
+/** The most people whom one schedule can name: its rotation, the holder of the present shift, and those who cover. */
+const MAX_PEOPLE = MAX_IN_ROTATION + 1 + MAX_OVERRIDES;
+
+const Schedule = record({
+  group: count,
+  /** The rotation, beginning with the person whose turn comes at the next handover. */
+  people: listOf(count, MAX_IN_ROTATION),
+  /** Whose turn it is now. That person need not be in the rotation any more. */
+  holder: count,
+  /** When the present shift began: at the last handover, or at the last start or end of an override. */
+  since: count,
+  /** `start` is the local time of the next handover. */
+  ...HANDOVER_PLAN,
+  /** The oldest first. */
+  overrides: listOf(Override, MAX_OVERRIDES),
+  /** The people who were told that they go on call within a day, and those of whom the admins know that they are skipped. */
+  notified: listOf(count, MAX_PEOPLE),
+  skipped: listOf(count, MAX_PEOPLE),
+  /** When the schedule must next be looked at, if nothing but the time changes. */
+  dueAt: count,
+});
+export type Schedule = Of<typeof Schedule>;
+
+export const Schedules = table('schedules', {
+  row: Schedule,
+  key: ({ group }) => String(group),
+  indexes: { dueAt: ({ dueAt }) => dueAt },
+  bounds: () => ({ rows: MAX_USER_GROUPS }),
+  since: VERSION_0_6,
+});
+
+export function scheduleOf(state: Tables, { number }: Pick<UserGroup, 'number'>): Schedule | undefined {
+  return state.table(Schedules).get(String(number));
+}
+
+/** Everybody whom a schedule puts on call, now or later. */
+export function peopleIn({ holder, people, overrides }: Schedule): readonly number[] {
+  return [...new Set([holder, ...people, ...overrides.map(({ person }) => person)])];
+}
+
+/** A group's members, and those whom its schedule will make its member. */
+export function presentAndFutureMembers(state: Tables, group: UserGroup): readonly number[] {
+  const schedule = scheduleOf(state, group);
+  return schedule ? peopleIn(schedule) : group.members;
+}
+
+export function hasSameTiming(a: Timing, b: Timing): boolean {
+  return a.start === b.start && a.days === b.days && a.timeZone === b.timeZone;
+}
