@@ -36,8 +36,9 @@ const Schedule = record({
   ...HANDOVER_PLAN,
   /** The oldest first. */
   overrides: listOf(Override, MAX_OVERRIDES),
-  /** The people who were told that they go on call within a day, and those of whom the admins know that they are skipped. */
-  notified: listOf(count, MAX_PEOPLE),
+  /** Each person's next shift, if it begins within a day. They have been told of it. */
+  notified: listOf(record({ person: count, from: count }), MAX_PEOPLE),
+  /** The people of whom the admins know that they are skipped. */
   skipped: listOf(count, MAX_PEOPLE),
   /** When the schedule must next be looked at, if nothing but the time changes. */
   dueAt: count,
@@ -47,7 +48,6 @@ export type Schedule = Of<typeof Schedule>;
 export const Schedules = table('schedules', {
   row: Schedule,
   key: ({ group }) => String(group),
-  indexes: { dueAt: ({ dueAt }) => dueAt },
   bounds: () => ({ rows: MAX_USER_GROUPS }),
   since: VERSION_0_6,
 });

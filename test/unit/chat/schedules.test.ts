@@ -270,6 +270,42 @@ describe('handovers', () => {
     expect([onCall(world), ...shifts(world).slice(1)]).toEqual(['bob', ...expected]);
   });
 
+  test('a shift that follows an override of the same person within a day is announced too', () => {
+    const world = scheduled();
+    post(world, CAROL, cover({ from: '2027-01-10T19:00Z', to: '2027-01-10T21:00Z' }));
+    goTo(world, '2027-01-10T18:00Z');
+    expect(noticesTo(CAROL, goTo(world, '2027-01-10T19:00Z')).at(-1)).toContain('You go on call in @oncall in 13 h');
+  });
+
+  test('after an outage that outlasts the planned ones, only the result is announced', () => {
+    const world = scheduled({ nicks: ['carol', 'dave', 'alice', 'bob'] });
+    const done = goTo(world, '2027-05-26T00:00Z');
+    expect([onCall(world), done.events]).toEqual(['bob', []]);
+  });
+
+  test.each(['2028-01-04T12:00Z', '1970-01-02T00:00Z'])(
+    'the rotation is as before when a clock that showed %s is corrected, also if somebody is skipped',
+    (wrong) => {
+      const world = scheduled({ nicks: ['carol', 'dave', 'alice', 'bob'] });
+      world.does(ALICE, { type: 'recover', nick: 'dave', code: code('again') } as Command);
+      const expected = shifts(world).slice(1);
+      goTo(world, wrong);
+      goTo(world, NOW);
+      expect([onCall(world), ...shifts(world).slice(1)]).toEqual(['bob', ...expected]);
+    },
+  );
+
+  test.each(['2027-01-11T09:00', '2027-03-01T09:00'])(
+    'a clock that has passed only an override moves no handover of a rotation from %s when it is corrected',
+    (start) => {
+      const world = scheduled({ start, present: 'alice' });
+      const expected = shifts(world);
+      post(world, DAVE, cover({ from: '2027-01-07T00:00Z', to: '2027-01-08T00:00Z' }));
+      goTo(world, '2027-01-09T00:00Z');
+      expect([goTo(world, NOW).events, shifts(world)]).toEqual([[], expected]);
+    },
+  );
+
   test('the leader extends them for years, and a repeated extension is ignored', () => {
     const world = scheduled({ days: 1 });
     const { extension } = nextExtension(world.state, Date.parse(NOW) + 60 * DAY_MS) ?? {};
@@ -289,7 +325,7 @@ describe('handovers', () => {
     world.apply({ type: 'planned', group, messages: [], erasedAt: 0, resolved: [], plans });
     expect(nextExtension(world.state, Date.parse(NOW))).toMatchObject({
       isZoneKnown: false,
-      extension: { handovers: [Date.parse(MONDAY) + 7 * DAY_MS] },
+      extension: { start: '2027-01-11T09:00', handovers: [Date.parse(MONDAY), Date.parse(MONDAY) + 7 * DAY_MS] },
     });
   });
 
@@ -334,6 +370,24 @@ describe('overrides', () => {
       'bob',
     ]);
     expect([rowFor(world)?.overrides, shifts(world, 1)]).toEqual([[], ['bob 01-07T06:00']]);
+  });
+
+  test('one that is made after the clocks were set back takes effect, and one that has begun goes on', () => {
+    const world = scheduled();
+    goTo(world, MONDAY);
+    post(world, BOB, cover());
+    goTo(world, '2027-01-11T03:00Z');
+    expect(onCall(world)).toBe('bob');
+    post(world, DAVE, cover({ to: '2027-01-11T05:00Z' }));
+    expect(shifts(world, 2)).toEqual(['dave 01-11T03:00', 'bob 01-11T05:00']);
+  });
+
+  test('one for a shift beyond the planned handovers is told to its person, and adds no wrong shift to the list', () => {
+    const world = scheduled();
+    const expected = shifts(world, 100);
+    const done = post(world, ALICE, cover({ from: '2027-07-19T09:00+02:00', to: '2027-07-26T09:00+02:00' }));
+    expect([CAROL, DAVE, BOB].map((one) => noticesTo(one, done).length)).toEqual([1, 0, 0]);
+    expect(shifts(world, 100)).toEqual(expected);
   });
 
   test('cancelling one gives the shift back, and both are told', () => {

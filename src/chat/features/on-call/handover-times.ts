@@ -25,9 +25,15 @@ export function planHandovers({ start, days, timeZone }: Timing): HandoverPlan {
   return { start, days, timeZone, handovers: attempt(convert) ?? [] };
 }
 
-/** The timing of the handovers that follow those which a schedule has. */
-export function timingAfter({ start, days, timeZone, handovers }: Schedule): Timing {
-  return { start: addDays(start, days * handovers.length), days, timeZone };
+/** The handovers that an extension keeps. A single one may be an estimate (shifts.ts), so it is planned anew. */
+export function keptHandovers({ handovers }: Schedule): readonly number[] {
+  return handovers.length > 1 ? handovers : [];
+}
+
+/** The timing of the handovers that follow those which a schedule keeps. */
+export function timingAfter(schedule: Schedule): Timing {
+  const { start, days, timeZone } = schedule;
+  return { start: addDays(start, days * keptHandovers(schedule).length), days, timeZone };
 }
 
 /**
@@ -39,11 +45,12 @@ export function nextExtension(state: ChatState, time: number) {
   const schedule = state
     .table(Schedules)
     .rows()
-    .find((one) => lastOf(one) < time + MIN_DAYS_AHEAD * DAY_MS);
+    .find((one) => one.handovers.length < 2 || lastOf(one) < time + MIN_DAYS_AHEAD * DAY_MS);
   if (!schedule) return undefined;
   const plan = planHandovers(timingAfter(schedule));
   const isZoneKnown = plan.handovers.length > 0;
   // Whole days are wrong by an hour at most, whereas without any handover one person would stay on call for ever.
-  const handovers = isZoneKnown ? plan.handovers : [lastOf(schedule) + schedule.days * DAY_MS];
+  const unconverted = schedule.handovers.slice(keptHandovers(schedule).length);
+  const handovers = isZoneKnown ? plan.handovers : [...unconverted, lastOf(schedule) + schedule.days * DAY_MS];
   return { extension: { schedule: schedule.group, ...plan, handovers }, isZoneKnown };
 }

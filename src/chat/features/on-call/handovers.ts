@@ -24,7 +24,7 @@ import { DAY_MS, MAX_HANDOVERS } from '../../values/limits';
 import { addDays, formatInUtc, formatLocalTime } from '../../values/local-times';
 import { roomLabel } from '../../values/names';
 import { recipientIn, workingContactMethods } from './coverage';
-import { timingAfter } from './handover-times';
+import { keptHandovers, timingAfter } from './handover-times';
 import { openAlertsOf } from './open-alerts';
 import { advance, availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
 
@@ -39,7 +39,7 @@ export const ExtendSchedule = typed('extend-schedule', { schedule: count, ...HAN
 export function applyExtendSchedule(application: Application, entry: Of<typeof ExtendSchedule>): void {
   const schedule = scheduleOf(application.state, { number: entry.schedule });
   if (!schedule || !hasSameTiming(entry, timingAfter(schedule))) return;
-  const handovers = [...schedule.handovers, ...entry.handovers];
+  const handovers = [...keptHandovers(schedule), ...entry.handovers];
   if (handovers.length <= MAX_HANDOVERS) applySchedule(application, { ...schedule, handovers });
 }
 
@@ -58,7 +58,7 @@ function withoutRemoved(state: ChatState, schedule: Schedule): Schedule | undefi
   return { ...rest, holder: holder as number };
 }
 
-/** Returns a schedule as it should be at `time`, with its shifts of the next day and the one after them. */
+/** Returns a schedule as it should be at `time`, and who is then on call. */
 export function presentStateOf(state: ChatState, stored: Schedule, time: number) {
   const isAvailable = availabilityIn(state);
   const remaining = withoutRemoved(state, stored);
@@ -69,17 +69,22 @@ export function presentStateOf(state: ChatState, stored: Schedule, time: number)
   const dueTimes = limits.flatMap((at) => [at - NOTICE_MS, at]).filter((at) => at > time);
   const schedule: Schedule = {
     ...advanced,
-    notified: [...new Set(takeovers(shifts).map(({ person }) => person))],
+    notified: takeovers(shifts)
+      .filter(({ person }, at, all) => all.findIndex((one) => one.person === person) === at)
+      .map(({ person, from }) => ({ person, from })),
     skipped: peopleIn(advanced).filter((one) => !isAvailable(one)),
     dueAt: Math.min(Number.MAX_SAFE_INTEGER, ...dueTimes),
   };
-  return { schedule, shifts, onCall: (shifts[0] as Shift).person };
+  return { schedule, onCall: (shifts[0] as Shift).person };
 }
 
 function isOutOfDate(state: ChatState, stored: Schedule, time: number): boolean {
   const { schedule, onCall } = presentStateOf(state, stored, time) ?? {};
   const { members } = groupNumbered(state, stored.group) as UserGroup;
-  const facts = (one: Schedule) => [one.since, one.dueAt, peopleIn(one), one.notified, one.skipped].join(' ');
+  const facts = (one: Schedule) =>
+    [one.since, one.dueAt, peopleIn(one), one.notified.map(({ person, from }) => [person, from]), one.skipped].join(
+      ' ',
+    );
   return !schedule || members.join() !== String(onCall) || facts(schedule) !== facts(stored);
 }
 
@@ -108,24 +113,29 @@ export function applyAccountChange({ application, state, actor }: Request): void
   applySchedules(application);
 }
 
-/** Like `applySchedules`, if the time has come for one. This runs before each round, so no alert pages somebody whose shift is over. */
+/** Like `applySchedules`, if the time has come for one, or was set back. This runs before each round, so no alert pages somebody whose shift is over. */
 export function applyDueSchedules(application: Application): void {
-  const times = [...application.state.table(Schedules).values('dueAt')];
-  if (times.some((at) => Number(at) <= application.time)) applySchedules(application);
+  const { state, time } = application;
+  const rows = state.table(Schedules).rows();
+  if (rows.some(({ dueAt, since }) => dueAt <= time || time < since)) applySchedules(application);
 }
 
-/** Stores a schedule that may have changed, puts its present person on call, and sends the notices that are due. */
-export function applySchedule(application: Application, stored: Schedule): void {
+/**
+ * Stores a schedule that may have changed, puts its present person on call, and sends the notices that are due.
+ * @param informed the people whom the caller has told when their next shift begins
+ */
+export function applySchedule(application: Application, stored: Schedule, informed: readonly number[] = []): void {
   const { state, time } = application;
   const group = groupNumbered(state, stored.group) as UserGroup;
   const present = presentStateOf(state, stored, time);
   reportAbsences(application, group, stored, present?.schedule);
   if (!present) return void state.table(Schedules).delete(Schedules.key(stored));
-  const { schedule, shifts, onCall } = present;
+  const { schedule, onCall } = present;
   state.table(Schedules).put(schedule);
   if (group.members.join() !== String(onCall)) handOver(application, group, schedule, onCall);
-  for (const person of schedule.notified.filter((one) => !stored.notified.includes(one))) {
-    const { from } = takeovers(shifts).find((one) => one.person === person) as Shift;
+  for (const { person, from } of schedule.notified) {
+    if (informed.includes(person) || stored.notified.some((one) => one.person === person && one.from === from))
+      continue;
     const when = `in ${formatDuration(from - time)}, at ${formatTimeIn(schedule, from)}`;
     tellScheduled(application, group, person, () => `You go on call in @${group.name} ${when}.`, { warns: true });
   }

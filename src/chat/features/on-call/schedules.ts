@@ -11,7 +11,14 @@ import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { Name } from '../../values/ids';
-import { DAY_MS, MAX_DAYS_AHEAD, MAX_OVERRIDES, MAX_OVERRIDES_OF_ONE, MAX_SHIFT_DAYS } from '../../values/limits';
+import {
+  DAY_MS,
+  HOUR_MS,
+  MAX_DAYS_AHEAD,
+  MAX_OVERRIDES,
+  MAX_OVERRIDES_OF_ONE,
+  MAX_SHIFT_DAYS,
+} from '../../values/limits';
 import { formatLocalTime, parseInstant } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
 import { applySchedule, applySchedules, formatTimeIn, outOfDateSchedules, tellScheduled } from './handovers';
@@ -129,9 +136,19 @@ function findCover(request: Request, group: UserGroup, schedule: Schedule, nick:
   return refuseOnCall(state, group.number, [person.number]) ?? person;
 }
 
-/** The people who would be on call during an override if the schedule did not have it. */
+/**
+ * The people who would be on call during an override if the schedule did not have it. Handovers beyond the planned ones are
+ * estimated, and may be an hour off, so an hour at each end of the override does not count there.
+ */
 function coveredBy(state: ChatState, without: Schedule, { person, from, to }: Override): readonly number[] {
-  const shifts = shiftsOf(without, availabilityIn(state), to).filter((one) => (one.to ?? to) > from);
+  const [last = to, shiftMs] = [without.handovers.at(-1), without.days * DAY_MS];
+  const length = Math.max(0, Math.floor((to - last) / shiftMs));
+  const handovers = [...without.handovers, ...Array.from({ length }, (_, at) => last + (at + 1) * shiftMs)];
+  const marginAt = (limit: number) => (limit > last + HOUR_MS ? Math.min(HOUR_MS, (to - from) / 3) : 0);
+  const [start, end] = [from + marginAt(from), to - marginAt(to)];
+  const shifts = shiftsOf({ ...without, handovers }, availabilityIn(state), end).filter(
+    (one) => (one.to ?? end) > start,
+  );
   return [...new Set(shifts.map((one) => one.person))].filter((one) => one !== person);
 }
 
@@ -162,8 +179,7 @@ const addOverride = command(
       covered.length > 0 ? `You cover for ${covered.map(nameOf).join(' and ')} ${when}.` : `You are on call ${when}.`;
     tellScheduled(application, group, person.number, tellCover, { warns: isLater });
     // These notices say everything that those of the day before would.
-    const notified = [...schedule.notified, ...covered, person.number];
-    change(request, { ...schedule, notified, overrides: [...schedule.overrides, override] });
+    change(request, { ...schedule, overrides: [...schedule.overrides, override] }, [...covered, person.number]);
     application.audit(author, `put ${person.nick} on call ${when}`);
   },
 ).publish(
@@ -199,13 +215,13 @@ const cancelOverride = command(
   },
 ).publish('cancel an override that you have made; a manager may cancel any');
 
-function change({ application, actor }: Request, schedule: Schedule): void {
+function change({ application, actor }: Request, schedule: Schedule, informed: readonly number[] = []): void {
   const { overrides, handovers } = schedule;
   application.work.chargeScan(
     actor.person,
     peopleIn(schedule).length + overrides.length * (overrides.length + handovers.length),
   );
-  applySchedule(application, schedule);
+  applySchedule(application, schedule, informed);
 }
 
 export const schedules = feature({

@@ -35,7 +35,13 @@ const rowOf = (state: ChatState, shift: Shift): ShiftRow => ({ ...shift, ...name
 /** A schedule as it is at the time of a query, which may be later than the last round. */
 function lookAt({ state, time = state.time }: QueryContext, stored: Schedule | undefined) {
   const { schedule } = (stored && presentStateOf(state, stored, time)) ?? {};
-  return { schedule, shifts: schedule ? shiftsOf(schedule, availabilityIn(state)) : [] };
+  // An override may come after the last planned handover, but the shifts in between are not known yet.
+  const last = schedule?.handovers.at(-1) ?? time;
+  const shifts = schedule ? shiftsOf(schedule, availabilityIn(state), last + 1) : [];
+  return {
+    schedule,
+    shifts: shifts.map((one) => (one.from === last && !one.override ? { ...one, to: undefined } : one)),
+  };
 }
 
 function onCallRow(context: QueryContext, group: UserGroup): OnCallRow {

@@ -5,7 +5,7 @@
 
 import { countScan } from '../../../lib/steps';
 import { hasAccess, isLockedOut } from '../../rules/visibility';
-import type { Schedule } from '../../state/schedules';
+import type { Override, Schedule } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { DAY_MS } from '../../values/limits';
 import { addDays } from '../../values/local-times';
@@ -36,10 +36,14 @@ export function rotated<Item>(items: readonly Item[], place: number): readonly I
   return [...items.slice(at), ...items.slice(0, at)];
 }
 
-/** Returns who takes the next shift, and the rotation after that. If nobody is available, nobody is skipped. */
-function nextTurn(people: readonly number[], isAvailable: Availability) {
-  const at = Math.max(0, people.findIndex(isAvailable));
-  return { holder: people[at] as number, people: rotated(people, at + 1) };
+/**
+ * Returns who holds the shift after this many handovers, and the rotation then. A negative number undoes handovers. If nobody
+ * is available, nobody is skipped.
+ */
+function afterTurns(people: readonly number[], turns: number, isAvailable: Availability) {
+  const available = people.filter(isAvailable);
+  const holder = rotated(available.length > 0 ? available : people, turns - 1)[0] as number;
+  return { holder, people: rotated(people, people.indexOf(holder) + 1) };
 }
 
 /** Who is on call in the present shift if no override applies. The next person stands in for a holder who is unavailable. */
@@ -47,36 +51,44 @@ export function regularPerson({ holder, people }: Schedule, isAvailable: Availab
   return [holder, ...people].find(isAvailable) ?? holder;
 }
 
-/** Returns a schedule without the handovers and overrides that have passed at `time`. */
-export function advance(before: Schedule, time: number, isAvailable: Availability): Schedule {
-  const schedule = before.since > time + DAY_MS ? rewind(before, time) : before;
-  const passed = schedule.handovers.filter((at) => at <= time);
-  const { holder, people } = passed.reduce((turn) => nextTurn(turn.people, isAvailable), {
-    holder: schedule.holder,
-    people: schedule.people,
-  });
-  const limits = schedule.overrides.flatMap(({ from, to }) => [from, to]).filter((at) => at <= time);
-  return {
-    ...schedule,
-    holder,
-    people,
-    since: Math.max(schedule.since, ...passed, ...limits),
-    start: addDays(schedule.start, schedule.days * passed.length),
-    handovers: schedule.handovers.slice(passed.length),
-    overrides: schedule.overrides.filter(({ to }) => to > time),
+/**
+ * Counts the handovers that have passed at `time`, and returns the last of them and those that remain. Where the schedule has no
+ * instants, it counts whole days, which is wrong by an hour at most. That happens after an outage of months, and when a clock
+ * that was far ahead is corrected. The handovers that this clock has caused are undone, or one person would stay on call until
+ * that time comes again.
+ */
+function handoversAt({ handovers, days, since }: Schedule, time: number) {
+  const shiftMs = days * DAY_MS;
+  const estimateFrom = (at: number) => {
+    const known = handovers[at] as number;
+    const more = Math.floor((time - known) / shiftMs) + 1;
+    return { turns: at + more, last: known + (more - 1) * shiftMs, remaining: [known + more * shiftMs] };
   };
+  const previous = (handovers[0] ?? 0) - shiftMs;
+  // A rotation whose first handover is still far away has had no previous one.
+  if (since > time + DAY_MS && previous > time && previous < since + DAY_MS) return estimateFrom(0);
+  const turns = handovers.filter((at) => at <= time).length;
+  if (turns > 0 && turns === handovers.length) return estimateFrom(turns - 1);
+  return { turns, last: handovers[turns - 1] ?? 0, remaining: handovers.slice(turns) };
 }
 
-/**
- * Undoes the handovers that a wrong clock has caused, so that nobody stays on call until that time comes again. The leader
- * then plans their instants anew, and those that have really passed happen again.
- */
-function rewind(schedule: Schedule, time: number): Schedule {
-  const { since, days, start } = schedule;
-  const turns = Math.ceil((since - time) / (days * DAY_MS)) + 1;
-  const people = rotated(schedule.people, -turns);
-  const holder = people.at(-1) as number;
-  return { ...schedule, people, holder, since: time, start: addDays(start, -turns * days), handovers: [] };
+/** Returns a schedule without the handovers and overrides that have passed at `time`. */
+export function advance(schedule: Schedule, time: number, isAvailable: Availability): Schedule {
+  const { since, start, days } = schedule;
+  const { turns, last, remaining } = handoversAt(schedule, time);
+  const limits = schedule.overrides.flatMap(({ from, to }) => [from, to]).filter((at) => at <= time);
+  // Like a handover, the start of an override is not undone if the clocks are set back a little.
+  const hasBegun = ({ from }: Override) => time < from && from <= since && since <= time + DAY_MS;
+  return {
+    ...schedule,
+    ...(turns !== 0 && afterTurns(schedule.people, turns, isAvailable)),
+    since: Math.min(time, Math.max(since, last, ...limits)),
+    start: addDays(start, days * turns),
+    handovers: remaining,
+    overrides: schedule.overrides
+      .filter(({ to }) => to > time)
+      .map((one) => (hasBegun(one) ? { ...one, from: time } : one)),
+  };
 }
 
 /** Lists the present shift of a schedule that was advanced to the present, and the later ones that begin before `until`. */
@@ -91,7 +103,7 @@ export function shiftsOf(schedule: Schedule, isAvailable: Availability, until = 
     countScan(overrides.length + 1);
     const isHandover = handovers[0] === from;
     for (; (handovers[0] ?? Number.POSITIVE_INFINITY) <= from; handovers.shift())
-      turn = nextTurn(turn.people, isAvailable);
+      turn = afterTurns(turn.people, 1, isAvailable);
     const override = overrides.findLast((one) => one.from <= from && from < one.to);
     const last = starts.at(-1);
     if (last && last.override === override?.id && (override || !isHandover)) continue;
