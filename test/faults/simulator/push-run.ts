@@ -30,8 +30,9 @@ export class PushRun {
     seed: number,
     readonly plan = planOf(seed, { servers: 3, kinds: FAULT_KINDS.filter((_, at) => (at + seed) % 3 === 0) }),
     limits?: Limits,
+    gateways = 0,
   ) {
-    this.cluster = new VirtualCluster({ ...plan, clients: 0, gateways: 0 }, this.trace);
+    this.cluster = new VirtualCluster({ ...plan, clients: 0, gateways }, this.trace);
     const config = { ...this.cluster.config, ...(limits && { limits }) };
     const signIn = { oidc: {} as OidcConfig, rules: { ...RULES, checkIntervalMs: 1000 } };
     this.cluster.config = { ...config, signIn };

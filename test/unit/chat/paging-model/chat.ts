@@ -7,10 +7,11 @@ import { asPerson } from '../../../../src/chat/values/actor';
 import { alertKey } from '../../../../src/chat/values/alerts';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import { DAY_MS, FIRST_LIMITS, MINUTE_MS } from '../../../../src/chat/values/limits';
-import { resolveTexts } from '../../../../src/server/clients/resolve';
+import { resolveHandovers, resolveTexts } from '../../../../src/server/clients/resolve';
 import { keyFor } from '../../../support/people';
 import { GATEWAY } from '../on-call';
 import { runQuery } from '../queries';
+import { NOW } from '../scheduled';
 import { ALICE, code, type Done, id, World } from '../world';
 import { Gateways, type Link } from './gateways';
 import { PagingModel } from './model';
@@ -45,6 +46,7 @@ export class WatchedChat {
   constructor() {
     const { world } = this;
     world.timeMs = 100 * DAY_MS;
+    world.jumpMs = Date.parse(NOW) - world.timeMs;
     this.advance(100 * DAY_MS);
     world.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) });
     const watcher = { note: (line: string) => this.note(line), observe: (done: Done) => this.observe(done) };
@@ -69,14 +71,30 @@ export class WatchedChat {
     return this.world.state.roomsByKey.get(room)?.name ?? room;
   }
 
+  /** What the wall clocks will show in so many minutes, in ISO 8601. */
+  timeIn(minutes: number): string {
+    return new Date(this.wallTime + minutes * MINUTE_MS).toISOString();
+  }
+
+  /** The ID of a group's newest override; 0 if it has none. */
+  newestOverride(group: string): number {
+    return runQuery(this.world.state, keyFor(ALICE), 'on-call', { group }, this.wallTime)?.[0]?.overrides.at(-1)?.id ?? 0;
+  }
+
+  private get wallTime(): number {
+    return this.world.timeMs + this.world.jumpMs;
+  }
+
   /** Sends a command as a server would. @returns whether it was accepted */
   send(nick: string, command: Command): boolean {
     const { world, model } = this;
     const session = this.sessions.get(nick) as string;
     const group = world.group(session, command);
-    const resolved = resolveTexts(world.state, asPerson(world.state.sessions.get(session)?.person ?? ''), group);
+    const actor = asPerson(world.state.sessions.get(session)?.person ?? '');
+    const resolved = resolveTexts(world.state, actor, group);
+    const plans = resolveHandovers(world.state, actor, group, this.wallTime);
     const messages = command.type === 'delete' ? this.lookUp(String(command.room), command.index) : [];
-    const done = world.apply({ type: 'resolved', group, messages, erasedAt: world.state.lastErasure.round, resolved });
+    const done = world.apply({ type: 'planned', group, messages, erasedAt: world.state.lastErasure.round, resolved, plans });
     const [outcome] = done.outcomes;
     const refusal = outcome ? outcome.refusal?.message : 'its session has ended';
     if (!this.unwatched.has(nick)) {
@@ -111,6 +129,7 @@ export class WatchedChat {
       this.advance(Math.min(left, tickMs));
       this.tick();
     }
+    if (ms > 0) this.checkOpenAlerts();
   }
 
   /** Lets time pass without a leader. The log's monotonic clock stands still if all servers are down. */
@@ -134,6 +153,7 @@ export class WatchedChat {
   private advance(ms: number): void {
     this.now += ms;
     this.model.setTime(this.now);
+    this.model.roster.setWallTime(this.wallTime);
   }
 
   private tick(): void {
@@ -142,7 +162,7 @@ export class WatchedChat {
     this.gateways.sendDue();
     for (
       let sweeps = 0;
-      isSweepDue(world.state, { time: world.timeMs + world.jumpMs, monotonicTime: world.timeMs });
+      isSweepDue(world.state, { time: this.wallTime, monotonicTime: world.timeMs });
     ) {
       if (++sweeps > 20) this.fail('sweeps never end');
       this.apply({ type: 'sweep' });
@@ -184,6 +204,12 @@ export class WatchedChat {
   /** Lets the model follow the cards of a room. */
   watch(room: string): void {
     this.floors.set(room, 0);
+  }
+
+  private checkOpenAlerts(): void {
+    const { state } = this.world;
+    for (const nick of this.model.roster.people.keys())
+      this.model.onOpenAlerts(nick, runQuery(state, state.personNamed(nick)?.key ?? '', 'open-alerts') ?? []);
   }
 
   private checkHealth(): void {

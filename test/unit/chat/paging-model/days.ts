@@ -6,12 +6,10 @@ import { SEVERITIES, type Severity } from '../../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { CHANNEL_NAMES, type ChannelName } from '../../../../src/chat/values/outbox';
 import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
+import { choices, type Pick, pickFrom } from '../choices';
 import { endpointOf, subscribing } from '../subscribing';
 import { code } from '../world';
 import { type Shown, WatchedChat } from './chat';
-
-/** Chooses one of some items. Each step of a run has a few numbers from which its choices are made, so that it can shrink. */
-type Pick = <Item>(items: readonly Item[]) => Item;
 
 const ROOMS = ['ops', 'vault'];
 const GROUPS = ['oncall', 'backup', 'chiefs'];
@@ -305,6 +303,27 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       team.admin({ type: 'set-group', group: pick(['oncall', ...GROUPS]), nicks });
     },
   ],
+  'set a schedule': [
+    4,
+    (team, pick) => {
+      const nicks = [...new Set([pick(team.people), pick(team.people), pick(team.people)])];
+      const timing = { days: 1, start: team.chat.timeIn(pick([2, 4, 9, 33, 200])).slice(0, 16), timeZone: 'UTC' };
+      team.admin({ type: 'set-schedule', group: pick(['oncall', ...GROUPS]), nicks, ...timing });
+    },
+  ],
+  'remove a schedule': [3, (team, pick) => team.admin({ type: 'remove-schedule', group: pick(['oncall', ...GROUPS]) })],
+  'cover for somebody': [
+    4,
+    ({ chat, people }, pick) => {
+      const [group, nick, minutes] = [pick(['oncall', ...GROUPS]), pick(people), pick([0, 0, 1, 6])];
+      const [from, to] = [chat.timeIn(minutes), chat.timeIn(minutes + pick(MINUTES))];
+      chat.send(pick([nick, 'alice']), { type: 'add-override', group, nick, from, to });
+    },
+  ],
+  'cancel the newest override': [
+    2,
+    (team) => team.admin({ type: 'cancel-override', group: 'oncall', id: team.chat.newestOverride('oncall') }),
+  ],
   'leave a private room without anybody to page': [
     1,
     (team, pick) => {
@@ -408,17 +427,6 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   ],
   hire: [1, (team, pick) => team.hire(pick(CHANNEL_NAMES))],
 };
-
-const choices = fc.noBias(fc.nat(2 ** 31 - 1));
-
-function pickFrom(number: number): Pick {
-  let left = number;
-  return (items) => {
-    const chosen = items[left % items.length];
-    left = Math.floor(left / (items.length || 1));
-    return chosen as (typeof items)[number];
-  };
-}
 
 const step = fc.oneof(
   ...Object.entries(STEPS).map(([name, [weight]]) => ({

@@ -27,6 +27,7 @@ import type { Command, CommandOf } from '../../../../src/chat/api/commands';
 import type { CardDetails } from '../../../../src/chat/values/alerts';
 import type { ChatEvent } from '../../../../src/chat/values/events';
 import type { ChannelName } from '../../../../src/chat/values/outbox';
+import type { OpenAlertRow } from '../../../../src/chat/values/schedules';
 import type { UrgencyDetails } from '../../../../src/chat/values/urgency';
 import type { Answer } from './alert';
 import { MINUTE_MS, type Person, Roster } from './roster';
@@ -328,6 +329,12 @@ export class PagingModel {
     for (const { nick, group, isReachable } of paging.filter((one) => !this.blocked.includes(one)))
       if (says(`the pages of ${nick} reach nobody`) === this.roster.onCall(group).some(isReachable))
         this.fail(`the health check is wrong about ${nick}: ${problems.join('; ') || 'it finds no problem'}`);
+  }
+
+  /** Checks a person's list of open alerts. Ask only when the chat has done its timed work. */
+  onOpenAlerts(nick: string, rows: readonly OpenAlertRow[]): void {
+    for (const webhook of this.webhooks.values())
+      webhook.checkList(nick, rows.filter(({ room, index }) => this.webhookOf(room, index) === webhook));
   }
 
   // ---- What is due ------------------------------------------------------------------------------------------------

@@ -1,4 +1,4 @@
-/** The ways in which 0.5.0 lost pages (ADR 100), and two more, as changes to the present code. The paging model must find each. */
+/** The ways in which 0.5.0 lost pages (ADR 100), and some more, as changes to the present code. The paging model must find each. */
 
 import type { Mutant } from '../../../faults/simulator/mutants';
 
@@ -62,6 +62,22 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
   fault('a-link-covers-alerts-that-came-after-its-page', 3, `${ON_CALL}/pagers.ts`, {
     from: 'acknowledgeCard(application, person, card, revision,',
     to: 'acknowledgeCard(application, person, card, state.position,',
+  }),
+  fault('a-handover-waits-for-a-sweep', 1, 'src/chat/apply.ts', {
+    from: '  applyDueSchedules(application);',
+    to: '',
+  }),
+  fault('the-new-person-waits-for-the-next-repetition', 1, `${ON_CALL}/decision.ts`, {
+    from: '(card.paged && hasNewRecipient) || ',
+    to: '',
+  }),
+  fault('an-override-pages-before-it-begins', 1, `${ON_CALL}/shifts.ts`, {
+    from: 'one.from <= from && from < one.to',
+    to: 'from < one.to',
+  }),
+  fault('the-list-says-that-every-unowned-alert-pages-me', 1, `${ON_CALL}/open-alerts.ts`, {
+    from: 'peopleToPage(state, key, time))',
+    to: '[person.number])',
   }),
 ];
 

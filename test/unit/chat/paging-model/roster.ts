@@ -2,6 +2,7 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import type { AttemptResult, ChannelName } from '../../../../src/chat/values/outbox';
+import { DAY_MS, ScheduleModel } from '../schedule-model';
 
 export const MINUTE_MS = 60_000;
 /** A push subscription is broken after this many failures in a row, and any other contact method after one. */
@@ -26,8 +27,16 @@ export interface Room {
 }
 
 interface Group {
+  /** Its fixed members, which do not count while it has a schedule. */
   members: readonly string[];
+  schedule?: ScheduleModel | undefined;
   fallback?: { readonly group: string; readonly afterMs: number } | undefined;
+}
+
+const membersOf = ({ members, schedule }: Group) => (schedule ? [schedule.onCall] : members);
+
+function endSchedule(group: Group): void {
+  Object.assign(group, { members: membersOf(group), schedule: undefined });
 }
 
 export class Roster {
@@ -37,6 +46,7 @@ export class Roster {
   private readonly groups = new Map<string, Group>();
   /** The channels that a running gateway offers, and whether one of these gateways can use the service. */
   readonly channels = new Map<ChannelName, boolean>([['web-push', true]]);
+  private wallTime = 0;
 
   add(nick: string, role: Person['role']): void {
     this.people.set(nick, { nick, role, methods: new Map(), hasOptedOut: false, isFailing: false, ignored: new Set() });
@@ -49,6 +59,11 @@ export class Roster {
 
   get admins(): readonly Person[] {
     return [...this.people.values()].filter(({ role }) => role === 'admin');
+  }
+
+  setWallTime(time: number): void {
+    this.wallTime = time;
+    for (const { schedule } of this.groups.values()) schedule?.setTime(time);
   }
 
   onAccepted(by: string, command: Command): void {
@@ -72,13 +87,41 @@ export class Roster {
     if (command.type === 'ignore' && command.on) sender.ignored.add(String(command.nick));
     if (command.type === 'role' && named) named.role = command.role;
     if (command.type === 'make-guest' && named) named.role = 'guest';
-    if (command.type === 'remove-person' || command.type === 'erase-person') this.people.delete(String(command.who));
+    if (command.type === 'remove-person' || command.type === 'erase-person') this.remove(String(command.who));
     if (command.type === 'set-group')
-      this.groups.set(command.group, { ...this.groups.get(command.group), members: command.nicks.map(String) });
+      this.groups.set(command.group, { ...this.groups.get(command.group), members: [...new Set(command.nicks.map(String))] });
     if (command.type === 'set-group-fallback') {
       const fallback = { group: command.fallback, afterMs: command.afterMinutes * MINUTE_MS };
       (this.groups.get(command.group) as Group).fallback = command.fallback ? fallback : undefined;
     }
+    const group = 'group' in command ? this.groups.get(String(command.group)) : undefined;
+    if (group) this.applyToSchedule(by, group, command);
+  }
+
+  private remove(nick: string): void {
+    this.people.delete(nick);
+    for (const group of this.groups.values()) {
+      group.schedule?.remove(nick);
+      if (group.schedule?.order.length === 0) endSchedule(group);
+    }
+  }
+
+  /** The model knows only daily rotations in UTC, and only cancellations of the newest override. */
+  private applyToSchedule(by: string, group: Group, command: Command): void {
+    if (command.type === 'set-schedule') {
+      const [order, local] = [command.nicks.map(String), Date.parse(`${command.start}Z`)];
+      const members = group.members.filter((nick) => this.people.has(nick));
+      const holder = group.schedule?.holder ?? (members.length === 1 ? members : order)[0];
+      const timing = { days: 1, local, instants: [local, local + DAY_MS], now: this.wallTime };
+      group.schedule = Object.assign(group.schedule ?? new ScheduleModel(), { order, holder, ...timing });
+    }
+    const { schedule } = group;
+    if (!schedule) return;
+    if (command.type === 'remove-schedule') endSchedule(group);
+    if (command.type === 'cancel-override') schedule.covers = schedule.covers.slice(0, -1);
+    if (command.type !== 'add-override') return;
+    const [from, to] = [Date.parse(command.from ?? ''), Date.parse(command.to ?? '')];
+    schedule.covers = [...schedule.covers, { id: 0, nick: String(command.nick), by, from, to }];
   }
 
   /** @param isDismissal whether the attempt has only withdrawn notifications */
@@ -117,7 +160,7 @@ export class Roster {
     const found: Person[] = [];
     let leftMs = elapsedMs;
     for (let one = this.groups.get(group); one && !chain.has(one) && leftMs >= 0; ) {
-      const members = one.members.flatMap((nick) => this.people.get(nick) ?? []);
+      const members = membersOf(one).flatMap((nick) => this.people.get(nick) ?? []);
       chain.add(one);
       found.push(...members);
       if (members.some(isWorthWaiting)) leftMs -= one.fallback?.afterMs ?? 0;

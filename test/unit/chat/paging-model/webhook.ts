@@ -1,6 +1,7 @@
 /** The part of the paging model that follows one webhook: its alerts, the pages that they need, and the pages that came. */
 
 import type { ChannelName } from '../../../../src/chat/values/outbox';
+import type { OpenAlertRow } from '../../../../src/chat/values/schedules';
 import { Alert, type Answer, type Moment, type Owner } from './alert';
 import { MINUTE_MS, type Person, type Room, type Roster } from './roster';
 
@@ -309,16 +310,49 @@ export class Webhook {
     return onCall.filter(({ nick, ignored }) => room.members.has(nick) && !ignored.has(this.nick));
   }
 
-  private checkRecipients(called: readonly string[]): void {
+  /** The people whom a page may go to now. */
+  private allowed(): readonly string[] {
     const { now } = this.clock;
     const starts = this.mayPage.map(
       (one) => (one.mayAwaitRepetition && this.escalations.get(one.cardKey)?.firstAt) || now,
     );
-    const allowed = this.recipients(now - Math.min(...starts), this.isSurelyReachable);
-    const stranger = called.find((nick) => !allowed.some((one) => one.nick === nick));
+    return this.recipients(now - Math.min(...starts), this.isSurelyReachable).map(({ nick }) => nick);
+  }
+
+  private checkRecipients(called: readonly string[]): void {
+    const allowed = this.allowed();
+    const stranger = called.find((nick) => !allowed.includes(nick));
     if (stranger) this.fail(`${stranger} is paged, but it is not their turn`);
     const leftOut = this.owed().find((nick) => !called.includes(nick));
     if (leftOut) this.fail(`a page leaves out ${leftOut}`);
+  }
+
+  /** Checks the rows that a person's list of open alerts has for this webhook's cards. */
+  checkList(nick: string, rows: readonly OpenAlertRow[]): void {
+    const { mayPage, mustPage, window } = this;
+    const unlisted = mustPage.find((one) => !rows.some(({ index }) => index === one.index));
+    if (unlisted && this.room.members.has(nick)) this.fail(`the list of ${nick} lacks card ${unlisted.index}`);
+    for (const { index, state, owner, pagesMe } of rows) {
+      const isOnCard = (alert: Alert) => alert.index === index;
+      const alerts = this.all.filter(isOnCard);
+      const firing = alerts.filter(({ isFiring }) => isFiring);
+      const answers = [...alerts.flatMap(({ owners }) => owners), ...(window ? [window] : [])];
+      const isShown = (one: Answer) =>
+        state === (one.snoozedUntil ? 'snoozed' : 'acknowledged') && (!owner || owner.nick === one.nick);
+      const isOwned = (one: Alert) => this.group && one.severity >= this.threshold && !one.mayBeUnowned;
+      const mayPageThem = state === 'unowned' && (this.involved.has(nick) || this.allowed().includes(nick));
+      const faults = {
+        'nothing on it fires': firing.length === 0,
+        'it must page': state !== 'unowned' && mustPage.some(isOnCard),
+        'it must not page': state === 'unowned' && !mayPage.some(isOnCard),
+        'it has an owner': state === 'quiet' && firing.some(isOwned),
+        'that is not its owner': state !== 'quiet' && state !== 'unowned' && !answers.some(isShown),
+        'it pages them': !pagesMe && mustPage.some(isOnCard) && this.owed().includes(nick),
+        'it does not page them': pagesMe && !mayPageThem,
+      };
+      for (const [fault, isFound] of Object.entries(faults))
+        if (isFound) this.fail(`${nick} sees card ${index} as ${JSON.stringify({ state, owner, pagesMe })}, but ${fault}`);
+    }
   }
 
   // ---- What is due ------------------------------------------------------------------------------------------------
