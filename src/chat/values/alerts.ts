@@ -21,6 +21,7 @@ import {
 } from '../../lib/schema';
 import { CARD_SIGNS, Card, type CardColor, Cards, textOfCards } from './cards';
 import { DAY_MS } from './limits';
+import { clipped } from './text';
 
 /** The severities of PagerDuty's Events API, the lowest first. */
 export const SEVERITIES = ['info', 'warning', 'error', 'critical'] as const;
@@ -29,6 +30,10 @@ export type Severity = Of<typeof Severity>;
 
 export function isAtLeast(severity: Severity, threshold: Severity): boolean {
   return SEVERITIES.indexOf(severity) >= SEVERITIES.indexOf(threshold);
+}
+
+export function highestSeverity(alerts: readonly { readonly severity: Severity }[]): Severity {
+  return SEVERITIES.findLast((one) => alerts.some(({ severity }) => isAtLeast(severity, one))) ?? 'error';
 }
 
 /** How many alerts and cards are remembered, for one person with their bots and for the cluster. */
@@ -157,6 +162,11 @@ export function formatListedAlerts(listed: readonly ListedAlert[], total: number
     label ? `${CARD_SIGNS[isFiring ? 'red' : 'green']} ${label}` : [],
   );
   return total > listed.length ? [...lines, `and ${total - listed.length} more`] : lines;
+}
+
+/** One line that names a card in a list. */
+export function titleOfCard({ content }: { readonly content: Card }): string {
+  return clipped(content.title ?? content.text ?? '', MAX_ALERT_LABEL_UNITS);
 }
 
 export function titleOfAlert(status: AlertStatus, { title = '' }: Card): string {

@@ -27,9 +27,15 @@ export function parseInstant(text: string): number | undefined {
   return (isLocalTime(local) && toDate(text).getTime()) || undefined;
 }
 
-/** Formats an instant as `2027-01-04 08:00 UTC`. */
-export function formatInUtc(instant: number): string {
-  return formatLocalTime(localTimeInUtc(instant), 'UTC');
+/** By how many milliseconds a zone is ahead of UTC, given the local time there of one instant. */
+export function offsetOf(local: string, instant: number): number {
+  return asIfUtc(local) - instant;
+}
+
+/** Formats an instant as `2027-01-04 09:00 UTC+01:00`. */
+export function formatWithOffset(instant: number, offsetMs: number): string {
+  const offset = `${offsetMs < 0 ? '-' : '+'}${localTimeInUtc(Math.abs(offsetMs)).slice(-5)}`;
+  return formatLocalTime(localTimeInUtc(instant + offsetMs), offsetMs === 0 ? 'UTC' : `UTC${offset}`);
 }
 
 export function formatLocalTime(local: string, timeZone: string): string {

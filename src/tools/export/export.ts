@@ -22,6 +22,7 @@ import { isBot, type Person } from '../../chat/state/people';
 import { Permissions } from '../../chat/state/permissions';
 import { ChatRetention } from '../../chat/state/retention';
 import { conversationOf } from '../../chat/state/rooms';
+import { type Schedule, scheduleOf } from '../../chat/state/schedules';
 import { messageKey } from '../../chat/state/table';
 import { groupNumbered, UserGroups } from '../../chat/state/user-groups';
 import type { CardDetails } from '../../chat/values/alerts';
@@ -235,11 +236,23 @@ function* groupsOf(chat: ChatMachine): Iterable<WrittenRecord> {
     numbers
       .flatMap((one) => chat.personNumbered(one) ?? [])
       .flatMap(({ key, nick }) => (isMember(chat, key) ? nick : []));
-  for (const { name, members, managers, fallback } of chat.table(UserGroups).rows()) {
+  for (const { number, name, members, managers, fallback } of chat.table(UserGroups).rows()) {
     const next = fallback && groupNumbered(chat, fallback.group);
     const escalation = next && { fallback: { name: next.name, afterMinutes: fallback.afterMinutes } };
-    yield { type: 'group', name, members: named(members), managers: named(managers), ...escalation };
+    const schedule = scheduleRecordOf(scheduleOf(chat, { number }), named);
+    yield { type: 'group', name, members: named(members), managers: named(managers), ...escalation, ...schedule };
   }
+}
+
+/** @param named gives the usernames of those among some people whom the export has */
+function scheduleRecordOf(stored: Schedule | undefined, named: (numbers: readonly number[]) => string[]) {
+  const people = named(stored?.people ?? []);
+  if (!stored || people.length === 0) return undefined;
+  const { holder, days, start, timeZone } = stored;
+  const overrides = stored.overrides.flatMap(({ person, from, to, by }) =>
+    named([person]).map((nick) => ({ nick, from: iso(from), to: iso(to), by: named([by])[0] })),
+  );
+  return { schedule: { people, present: named([holder])[0], days, start, timeZone, overrides } };
 }
 
 /**

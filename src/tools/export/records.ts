@@ -21,12 +21,16 @@ import {
   MAX_FALLBACK_MINUTES,
   MAX_HEARTBEAT_SECONDS,
   MAX_IN_CONVERSATION,
+  MAX_IN_ROTATION,
   MAX_NAME_UNITS,
+  MAX_OVERRIDES,
+  MAX_SHIFT_DAYS,
   MAX_SNOOZE_MINUTES,
   MAX_STRING_BYTES,
   MIN_EXPIRY_MINUTES,
   MIN_HEARTBEAT_SECONDS,
 } from '../../chat/values/limits';
+import { isLocalTime } from '../../chat/values/local-times';
 import { plain } from '../../client/text/irc';
 import { showPath } from '../../config/problems';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -167,6 +171,19 @@ export const ChatRecord = z.discriminatedUnion('type', [
     members: people,
     managers: people,
     fallback: z.strictObject({ name, afterMinutes: count.min(1).max(MAX_FALLBACK_MINUTES) }).optional(),
+    schedule: z
+      .strictObject({
+        people: z.array(name).min(1).max(MAX_IN_ROTATION),
+        present: name.optional(),
+        days: count.min(1).max(MAX_SHIFT_DAYS),
+        start: z.string().refine(isLocalTime, 'expected a local time like 2027-01-04T09:00'),
+        timeZone: z.string().max(64),
+        overrides: z
+          .array(z.strictObject({ nick: name, from: time, to: time, by: name.optional() }))
+          .max(MAX_OVERRIDES)
+          .optional(),
+      })
+      .optional(),
   }),
   z.strictObject({
     type: z.literal('room'),

@@ -29,16 +29,18 @@ import { AlertCards } from '../../../src/chat/state/alerts';
 import { Credentials } from '../../../src/chat/state/credentials';
 import { PagingCards, TrackedAlerts } from '../../../src/chat/state/paging';
 import { conversationKey } from '../../../src/chat/state/rooms';
+import { Schedules } from '../../../src/chat/state/schedules';
+import { groupNamed, type UserGroup } from '../../../src/chat/state/user-groups';
 import { type AccessRules, OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { idOfSecret } from '../../../src/chat/values/attachments';
 import { eventsOf } from '../../../src/chat/values/events';
-import { FIRST_LIMITS } from '../../../src/chat/values/limits';
+import { DAY_MS, FIRST_LIMITS } from '../../../src/chat/values/limits';
 import type { Fields } from '../../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../../src/protocol/wire/client';
 import { ticketBytes, ticketForAllFiles } from '../../../src/protocol/wire/ticket';
 import { addPasskey } from '../../support/passkey';
 import { keyFor, openRequest, person, personKey, sender, sessionId } from '../../support/people';
-import { groupOf as encodedGroupOf, ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
+import { groupOf as encodedGroupOf, ServerHarness, UNLIMITED_QUERIES, WALL_START_MS } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { alert } from './monitor';
 import { queriesWith } from './queries';
@@ -67,6 +69,10 @@ const COMMANDS = `
   heartbeat           .       .      .        .        .     .   yes    .      .        .      .       .
   allow-urgent       yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   set-group          yes     yes     .        .        .    yes   .     .      .        .      .       .
+  set-schedule       yes     yes     .        .        .    yes   .     .      .        .      .       .
+  remove-schedule    yes     yes     .        .        .    yes   .     .      .        .      .       .
+  add-override       yes     yes     .        .        .    yes   .     .      .        .      .       .
+  cancel-override    yes     yes     .        .        .    yes   .     .      .        .      .       .
   set-group:new      yes      .      .        .        .     .    .     .      .        .      .       .
   set-group-managers yes      .      .        .        .     .    .     .      .        .      .       .
   set-group-fallback yes      .      .        .        .     .    .     .      .        .      .       .
@@ -242,6 +248,11 @@ const QUERIES = `
   alert-cards        R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   timeline           R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   alert-settings     yes     yes     .        .        .     .    .     .      .        .      .       .
+  open-alerts        R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  alert-rooms        R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  on-call            yes     yes    yes      yes       .    yes   .     .      .        .      .       .
+  shifts             yes     yes    yes      yes       .    yes   .     .      .        .      .       .
+  preview-schedule   yes     yes     .        .        .    yes   .     .      .        .      .       .
   coverage           yes     yes    yes       .        .    yes   .     .      .        .      .       .
   called             yes     yes    yes      yes      yes   yes  yes    yes     .        .      .       .
   urgent-setting     yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
@@ -306,6 +317,9 @@ const QUERIES = `
   history:by-key      .       .      .        .        .     .    .     .      .        .      .       .
 `;
 
+const TIMING = { days: 7, start: '2027-01-11T09:00', timeZone: 'UTC' };
+const ROTATION = { type: 'set-schedule', group: 'day', nicks: ['dora'], ...TIMING } as const;
+
 const NOT_FOR_GUESTS = [
   'messages:urgent',
   'alert',
@@ -316,6 +330,8 @@ const NOT_FOR_GUESTS = [
   'snooze-webhook',
   'test-alert',
   'coverage',
+  'on-call',
+  'shifts',
   'groups',
   'paused',
   'called',
@@ -484,6 +500,8 @@ function setScene(stage: Stage): void {
     { type: 'set-group-managers', group: 'oncall', nicks: ['owner', 'bot'] },
     ...['night', 'unmanaged'].map((group): Command => ({ type: 'set-group', group, nicks: ['dora'] })),
     { type: 'set-group-managers', group: 'night', nicks: ['owner', 'bot'] },
+    { type: 'set-group', group: 'day', nicks: ['dora'] },
+    { type: 'set-group-managers', group: 'day', nicks: ['owner', 'bot'] },
   );
   for (const room of ['public', 'private']) does('dora', { type: 'say', room, text: '@oncall', kind: 'urgent' });
   for (const room of ['public', 'private']) does('dora', { ...alert({ key: `failure in ${room}` }), room });
@@ -634,6 +652,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     ...(['set-group', 'set-group-managers'] as const).map((type) => ({ type, group: 'oncall', nicks: [nick] })),
     { type: 'set-group-fallback', group: 'oncall', fallback: '', afterMinutes: 1 },
     { type: 'remove-group', group: 'oncall' },
+    ROTATION,
+    { type: 'remove-schedule', group: 'day' },
+    { type: 'add-override', group: 'day', nick: 'dora' },
+    { type: 'cancel-override', group: 'day', override: 1 },
     { type: 'set-email', who, email: 'one@example.org' },
     { type: 'unlink-identity', who },
     { type: 'set-mailbox', email: 'one@example.org' },
@@ -746,6 +768,14 @@ describe('for commands,', () => {
           state.table(PagingCards).put({ ...PAGING_CARD, room });
           state.table(TrackedAlerts).put({ ...TRACKED_ALERT, room });
         }
+        const plan = { ...TIMING, handovers: [1000] };
+        if (/schedule|override/.test(name)) {
+          const { number, members: people } = groupNamed(state, 'day') as UserGroup;
+          const holder = people[0] as number;
+          const overrides = [{ id: 1, person: holder, by: holder, from: 1, to: 2 }];
+          const rest = { since: 0, notified: [], skipped: [], dueAt: 1 };
+          state.table(Schedules).put({ group: number, people, holder, overrides, ...plan, ...rest });
+        }
         const webhook = state.personNamed('webhook')?.key ?? '';
         if (name === 'heartbeat') state.table(Heartbeats).put({ ...HEARTBEAT, key: webhook });
         state.table(PushSender).put({ session: '', vapid: VAPID, position: 0 });
@@ -753,7 +783,7 @@ describe('for commands,', () => {
         const applied = state.apply(world.round, {
           time: 0,
           monotonicTime: 0,
-          entries: [{ type: 'resolved', resolved: [], group, messages, erasedAt: 0 }],
+          entries: [{ type: 'planned', resolved: [], group, messages, erasedAt: 0, plans: [plan] }],
         });
         const isDone = name.startsWith('cancel-upload')
           ? !state.table(Files).get(file.id)
@@ -916,7 +946,8 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
   setScene(stage);
   for (const who of kinds) knock(stage, who);
   speak(stage, 'later');
-  stage.does('admin', ROUTE);
+  const start = new Date(WALL_START_MS + 2 * DAY_MS).toISOString().slice(0, 16);
+  stage.does('admin', ROUTE, { ...ROTATION, start });
   const upload = (who: Who, name: string) => {
     stage.does(who, { type: 'upload', secret: secretOf(name), room: '', bytes: name.length, previewBytes: 0 });
     return idOfSecret(secretOf(name));
@@ -981,6 +1012,15 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return lists({ room }, `failure in ${room}`);
     case 'timeline':
       return Array.from({ length: 12 }, (_, at) => at + 1).some((index) => lists({ room, index }, 'fired'));
+    case 'open-alerts':
+      return lists({}, `failure in ${room}`) || lists({ room }, `failure in ${room}`);
+    case 'alert-rooms':
+      return lists({}, room);
+    case 'on-call':
+    case 'shifts':
+      return lists({ group: 'day' }, 'dora');
+    case 'preview-schedule':
+      return lists({ group: 'day', nicks: ['dora'] }, 'dora');
     case 'coverage':
       return lists({}, 'webhook') || lists({ nick: 'webhook' }, 'webhook') || lists({ group: 'night' }, 'webhook');
     case 'alert-settings':

@@ -77,10 +77,10 @@ test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', (described) 
   fc.assert(
     fc.property(valuesOf(described), (invented) => {
       // The JSON API refers to people and rooms only by name, so numeric IDs are converted to strings.
-      const names = Object.entries(described.fields).filter(
-        ([, { holds }]) => Object(holds).orId ?? Object(holds).item?.holds.orId,
+      const names = Object.entries(described.fields).filter(([, { holds }]) =>
+        JSON.stringify(holds).includes('"orId":true'),
       );
-      const asName = (value: unknown) => (Array.isArray(value) ? value.map(String) : String(value));
+      const asName = (value: unknown) => (Array.isArray(value) ? value.map(String) : value?.toString());
       const command = {
         ...invented,
         ...Object.fromEntries(names.map(([key]) => [key, asName(Object(invented)[key])])),

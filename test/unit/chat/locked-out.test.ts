@@ -111,6 +111,7 @@ const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unk
   trackedAlerts: { "webhook's snoozed alert": snoozedAlert },
   pagingSettings: { "webhook's maintenance window": maintenanceWindow },
   alertEscalations: 'it only records past pages',
+  schedules: 'they skip such a person, which schedules.test.ts covers',
   gapReports: 'only their cards page, and test/unit/gateway/standby/standby.test.ts covers a removed webhook',
   pagingClock: 'it belongs to no account',
   heartbeats: { "webhook's heartbeat": heartbeat },

@@ -14,7 +14,7 @@ import { fullDigest, sumOfRowHashes } from './full-digest';
 import { alert } from './monitor';
 import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
-import { batchesOf, type Round } from './snapshot-log';
+import { batchesOf, type Round, TIMING } from './snapshot-log';
 import { subscriberCommands } from './subscribing';
 import { checking, vouching } from './vouching';
 import { id, restored, say } from './world';
@@ -130,6 +130,8 @@ function logOf(seed: number): readonly Round[] {
       ]),
     ),
     ...[1, 2].map(() => roundOf(2, [setPager('ntfy')])),
+    roundOf(1, [{ type: 'set-schedule', group: 'day', nicks: ['ann', 'bob'], ...TIMING }]),
+    roundOf(2, [{ type: 'add-override', group: 'day' }]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),

@@ -32,7 +32,7 @@ const cover = (more: Partial<CommandOf<'add-override'>> = {}): Command => ({
 const cancel = (world: World, at = 0): Command => ({
   type: 'cancel-override',
   group: 'oncall',
-  id: rowFor(world)?.overrides[at]?.id ?? 0,
+  override: rowFor(world)?.overrides[at]?.id ?? 0,
 });
 const fire = (world: World, key: string) => report(world, { key, severity: 'critical' });
 const remove = (world: World, nick: string) => world.does(ALICE, { type: 'remove-person', who: nick, text: '' });
@@ -75,6 +75,8 @@ describe('setting a rotation', () => {
   test.each<[Partial<CommandOf<'set-schedule'>>, string]>([
     [{ timeZone: 'Europe/Atlantis' }, 'knows no time zone "Europe/Atlantis"'],
     [{ timeZone: '+01:00' }, 'knows no time zone'],
+    // Node's own time formats take this name for Bangladesh.
+    [{ timeZone: 'BST' }, 'knows no time zone'],
     [{ timeZone: undefined }, 'give a time zone'],
     [{ start: '2027-01-04T13:00' }, 'is in the past'],
     [{ start: '2027-02-30T09:00' }, 'local date and time'],
@@ -317,7 +319,10 @@ describe('overrides', () => {
 
   test('a later one splits a shift, begins and ends by itself, and the newest wins', () => {
     const world = scheduled();
-    post(world, DAVE, cover({ from: '2027-01-06T19:00+01:00', to: '2027-01-07T06:00:00.000Z' }));
+    const done = post(world, DAVE, cover({ from: '2027-01-06T19:00+01:00', to: '2027-01-07T06:00:00.000Z' }));
+    expect(noticesTo(BOB, done)).toEqual([
+      'dave covers for you in @oncall from 2027-01-06 19:00 UTC+01:00 until 2027-01-07 07:00 UTC+01:00 (12 h).',
+    ]);
     post(world, CAROL, cover({ from: '2027-01-06T20:00Z', to: '2027-01-06T21:00Z' }));
     expect(shifts(world, 5).slice(1)).toEqual([
       'dave 01-06T18:00',

@@ -28,7 +28,7 @@ import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
 import { asPerson } from '../../../src/chat/values/actor';
 import type { SessionId } from '../../../src/chat/values/ids';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
-import { resolveTexts } from '../../../src/server/clients/resolve';
+import { resolveTexts, scheduleChangesIn } from '../../../src/server/clients/resolve';
 import { keyFor, NOTHING_SEEN } from '../../support/people';
 import { alert } from './monitor';
 import {
@@ -45,6 +45,9 @@ import {
 import { mailCommands, senderCommands, subscriberCommands, subscribing, VAPID } from './subscribing';
 import { RULES, signOnCommands } from './vouching';
 import { code, groupOf, id, LIMITS } from './world';
+
+/** The timing of every schedule in these logs. Its handovers are made up, so that they fall within a log's few seconds. */
+export const TIMING = { days: 1, start: '2027-01-11T09:00', timeZone: 'UTC' } as const;
 
 const SESSIONS = [1, 2, 3, 4, 5].map(id);
 const GATEWAY = id(0xd00);
@@ -133,7 +136,10 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
         nicks: fc.array(nick, { maxLength: 2 }),
       }),
       fc.record({ type: fc.constant('set-group-fallback'), group, fallback: group, afterMinutes: fc.constant(1) }),
-      fc.record({ type: fc.constant('remove-group'), group }),
+      fc.record({ type: fc.constantFrom('remove-group', 'remove-schedule', 'add-override'), group }),
+      fc
+        .record({ group, nicks: fc.array(nick, { maxLength: 2 }) })
+        .map((one) => ({ type: 'set-schedule' as const, ...one, ...TIMING })),
       fc.record({
         type: fc.constant('say'),
         room,
@@ -400,6 +406,10 @@ function nextOf(
   const resolved = resolveTexts(state, asPerson(person?.key ?? ''), group).map((one) =>
     one.post.isEdit ? { ...one, edited } : one,
   );
+  if (scheduleChangesIn(group).length > 0) {
+    const plans = [{ ...TIMING, handovers: [10, 1000, 100_000].map((ms) => state.time + ms) }];
+    return { type: 'planned', group, messages, erasedAt: state.lastErasure.round, resolved, plans };
+  }
   if (resolved.length > 0) return { type: 'resolved', group, messages, erasedAt: state.lastErasure.round, resolved };
   return messages.length > 0
     ? { type: 'resolved', resolved: [], group, messages, erasedAt: state.lastErasure.round }

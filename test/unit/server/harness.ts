@@ -50,7 +50,7 @@ export class ServerHarness {
     maxVersion = PROTOCOL_VERSION,
     chat = { ...LIMITS.chat, invitationsPerMember: 5 },
   ) {
-    const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
+    const clock = { monotonicMs: () => this.nowMs, wallMs: () => WALL_START_MS + this.nowMs + this.aheadMs };
     const limits = { ...LIMITS, chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
     const options = {
       id: 1,
@@ -217,6 +217,9 @@ export function groupOf(client: number, firstSeq: number, commands: readonly Com
     commands: toGroupCommands(commands),
   });
 }
+
+/** The time on a server's wall clock when it starts. */
+export const WALL_START_MS = 1_700_000_000_000;
 
 /** Limits for tests that send many queries while no time passes. */
 export const UNLIMITED_QUERIES = { answerBytesAtOnce: 1e12, answerBytesPerTick: 1e12 };

@@ -16,7 +16,15 @@ import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNamed, groupNumbered } from '../../state/user-groups';
-import { ALERT_REPORT, type AlertReport, SEVERITIES, Severity, STALE_MS } from '../../values/alerts';
+import {
+  ALERT_REPORT,
+  type AlertReport,
+  highestSeverity,
+  SEVERITIES,
+  Severity,
+  STALE_MS,
+  titleOfCard,
+} from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
 import { VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
@@ -29,7 +37,7 @@ import { destinationOf } from '../messages/messages';
 import { setAlertGroup } from '../on-call/paging';
 import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
-import { byImportance, highestSeverity, titleOfCard, updateCard } from './card-messages';
+import { byImportance, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';

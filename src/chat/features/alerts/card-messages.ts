@@ -15,11 +15,9 @@ import {
   type AlertEvent,
   type AlertStatus,
   formatListedAlerts,
-  isAtLeast,
-  MAX_ALERT_LABEL_UNITS,
+  highestSeverity,
   MAX_LISTED_ALERTS,
   SEVERITIES,
-  type Severity,
   textOfAlert,
   titleOfAlert,
 } from '../../values/alerts';
@@ -28,7 +26,7 @@ import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
-import { clipped, isLongerThan, shorten, utf8Length } from '../../values/text';
+import { isLongerThan, shorten, utf8Length } from '../../values/text';
 
 /**
  * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as
@@ -51,10 +49,6 @@ export const DELETED_CONTENT = {
   title: 'An alert whose card was deleted',
   text: 'It still fires. Look at the monitor for details, or resolve it.',
 };
-
-export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity {
-  return SEVERITIES.findLast((one) => alerts.some(({ severity }) => isAtLeast(severity, one))) ?? 'error';
-}
 
 /** Orders alerts in the same way on every server: those that fire first, then by severity, then the latest first. */
 export function byImportance(a: Alert, b: Alert): number {
@@ -188,9 +182,4 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   });
   const thread = { root: target, answered: 0, writers: [] };
   if (sender) application.notify(asPerson(sender.key), { seq: 0, part: 0, mentions: [], keyword: [], thread });
-}
-
-/** One line that names a card in a list. */
-export function titleOfCard({ content }: AlertCard): string {
-  return clipped(content.title ?? content.text ?? '', MAX_ALERT_LABEL_UNITS);
 }

@@ -17,6 +17,7 @@ import { AlertEscalations, PagingCards, toPagingTime } from '../../state/paging'
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
+import { highestSeverity } from '../../values/alerts';
 import { HOUR_MS, URGENT_REPEAT_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
 import { NO_HISTORY } from '../on-call/decision';
@@ -24,7 +25,7 @@ import { shownAs } from '../on-call/escalation';
 import { onFiring, refreshCard } from '../on-call/ownership';
 import { beginEscalation, endEscalation, markUrgent, pagesAll } from '../on-call/urgent';
 import { announce, hasAllowance } from '../on-call/urgent-state';
-import { highestSeverity, isFiring, type Publish, type Touched } from './card-messages';
+import { isFiring, type Publish, type Touched } from './card-messages';
 
 /** How many urgent messages of one sender may be paging the same people at a time. */
 const MAX_PAGING = 3;

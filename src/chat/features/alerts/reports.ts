@@ -19,6 +19,7 @@ import {
   type AlertEvent,
   type AlertReport,
   alertKey,
+  highestSeverity,
   isAtLeast,
   MAX_ALERT_CARDS,
   MAX_ALERT_LABEL_UNITS,
@@ -40,15 +41,7 @@ import { hasOwned, onEnded, onFiring, refreshCard } from '../on-call/ownership';
 import { own, reviewAlerts } from '../on-call/responses';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
-import {
-  highestSeverity,
-  isFiring,
-  type Publish,
-  postCard,
-  SUMMARY_CONTENT,
-  type Touched,
-  updateCard,
-} from './card-messages';
+import { isFiring, type Publish, postCard, SUMMARY_CONTENT, type Touched, updateCard } from './card-messages';
 import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-0.5';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */

@@ -21,7 +21,7 @@ import { groupNumbered, type UserGroup, UserGroups } from '../../state/user-grou
 import { asPerson } from '../../values/actor';
 import { OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MAX_HANDOVERS } from '../../values/limits';
-import { addDays, formatInUtc, formatLocalTime } from '../../values/local-times';
+import { addDays, formatLocalTime, formatWithOffset, offsetOf } from '../../values/local-times';
 import { roomLabel } from '../../values/names';
 import { recipientIn, workingContactMethods } from './coverage';
 import { timingAfter } from './handover-times';
@@ -170,10 +170,12 @@ function handOver(application: Application, group: UserGroup, schedule: Schedule
 
 // ---- Notices ------------------------------------------------------------------------------------------------------
 
-/** Formats an instant in the schedule's zone if it is a handover, whose local time is known, and otherwise in UTC. */
+/** Formats an instant in the schedule's zone. Only a handover's local time is known, so any other gets the offset of the next one. */
 export function formatTimeIn({ handovers, start, days, timeZone }: Schedule, instant: number): string {
-  const at = handovers.indexOf(instant);
-  return at < 0 ? formatInUtc(instant) : formatLocalTime(addDays(start, at * days), timeZone);
+  const at = handovers.findIndex((one) => one >= instant);
+  const local = addDays(start, Math.max(at, 0) * days);
+  if (handovers[at] === instant) return formatLocalTime(local, timeZone);
+  return formatWithOffset(instant, at < 0 ? 0 : offsetOf(local, handovers[at] as number));
 }
 
 /** The numeric IDs of the webhooks whose alerts page a group, at once or as a fallback. */

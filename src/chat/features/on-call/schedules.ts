@@ -172,8 +172,8 @@ const addOverride = command(
 
 const cancelOverride = command(
   'cancel-override',
-  { group: Name, id: count },
-  (request, { group: name, id }): Result => {
+  { group: Name, override: count },
+  (request, { group: name, override: id }): Result => {
     const { application, state, person: sender, author } = request;
     const { time } = application;
     const found = findScheduled(request, name);
@@ -197,7 +197,9 @@ const cancelOverride = command(
     change(request, without);
     application.audit(author, `cancelled the override of ${state.personNumbered(override.person)?.nick} ${when}`);
   },
-).publish('cancel an override that you have made; a manager may cancel any');
+).publish(
+  'cancel an override that you have made, by the `id` that the query `on-call` gives; a manager may cancel any',
+);
 
 function change({ application, actor }: Request, schedule: Schedule): void {
   const { overrides, handovers } = schedule;

@@ -78,7 +78,9 @@ export class Catalogue {
     } else if (record.type === 'person') describe(this.addPerson(record.nick), record, where);
     else if (record.type === 'group') {
       describe(this.groups.add(record.name), record, where);
-      for (const list of [record.members, record.managers]) this.mention(list);
+      const { people = [], present = [], overrides = [] } = record.schedule ?? {};
+      const scheduled = [people, present, overrides.map(({ nick }) => nick)].flat();
+      for (const list of [record.members, record.managers, scheduled]) this.mention(list);
       if (this.groups.size > MAX_USER_GROUPS)
         throw badInput(where, `a chat has at most ${MAX_USER_GROUPS} groups; import fewer`);
     } else if (record.type === 'room' && !isAudit(record.name)) {

@@ -83,6 +83,7 @@ import { type Catalogue, type Entry, isPrivate, type PersonEntry, type RoomEntry
 import { addCredentials, reserveCredentialIds, suspendBots } from './credentials';
 import { Naming } from './naming';
 import type { ImportReport } from './report';
+import { addSchedule } from './schedules';
 
 export interface ImportOptions {
   readonly limits: ChatLimits;
@@ -453,7 +454,10 @@ export class NewChat {
       };
       const members = numbersOf(entry.record?.members, mayBeMember, MAX_IN_USER_GROUP);
       const managers = numbersOf(entry.record?.managers, mayBeManager, MAX_USER_GROUP_MANAGERS);
-      groups.put({ number: state.newNumber(), name, members, managers, fallback: undefined });
+      const group = { number: state.newNumber(), name, members, managers, fallback: undefined };
+      groups.put(group);
+      if (entry.record?.schedule)
+        addSchedule(state, group, entry.record.schedule, (names) => numbersOf(names, mayBeMember, MAX_IN_USER_GROUP));
     }
     for (const { id, name, record } of entries) {
       if (!record?.fallback) continue;

@@ -6,13 +6,16 @@ import type { ChatMachine } from '../../../../src/chat/machine';
 import { allowsUrgent, UrgentMessages } from '../../../../src/chat/rules/escalations';
 import { asPerson } from '../../../../src/chat/values/actor';
 import { HOUR_MS } from '../../../../src/chat/values/limits';
+import { thisMachine } from '../../../../src/lib/machine';
 import { resolveTexts } from '../../../../src/server/clients/resolve';
 import { runsOf } from '../../../../src/store/history/block';
 import { readSegment } from '../../../../src/store/history/segment';
 import { finish } from '../../../../src/store/journal/file-tasks';
 import { withBackup } from '../../../../src/tools/backup/folder';
 import { keyFor } from '../../../support/people';
+import { DAVE, post } from '../../chat/on-call';
 import { runQuery } from '../../chat/queries';
+import { goTo, NOW, onCall, scheduled } from '../../chat/scheduled';
 import { ALICE, BOB, World } from '../../chat/world';
 import { backupOf, exported, load } from '../backup/folders';
 import { imported, jsonl } from './imported';
@@ -189,3 +192,45 @@ test.each([true, false])(
     expect(chat.table(MailService).of().withTexts).toBe(on);
   },
 );
+
+describe('a schedule', () => {
+  const importedAt = (time: string, ...records: readonly object[]) => {
+    const clock = jest.spyOn(thisMachine.clock, 'wallMs').mockReturnValue(Date.parse(time));
+    return imported({ all: jsonl(...records) }).finally(() => clock.mockRestore());
+  };
+  const shiftsIn = (chat: ChatMachine) => runQuery(chat, keyFor(ALICE), 'shifts', { group: 'oncall' });
+
+  async function withOverride() {
+    const world = scheduled();
+    post(world, DAVE, { type: 'add-override', group: 'oncall', from: '2027-01-06T18:00Z' });
+    return { world, records: await exported(await backupOf(world)) };
+  }
+
+  test('has the same shifts after an export and an import, and a member can still cancel their override', async () => {
+    const { world, records } = await withOverride();
+    const { chat } = await importedAt(NOW, ...records);
+    expect(shiftsIn(chat)).toEqual(shiftsIn(world.state));
+    expect(runQuery(chat, keyFor(DAVE), 'on-call')?.[0]?.overrides).toMatchObject([{ nick: 'dave', mayCancel: true }]);
+  });
+
+  test('that is imported a year later has the person on call whose turn it is then', async () => {
+    const { world, records } = await withOverride();
+    goTo(world, '2028-01-20T00:00Z');
+    const { chat } = await importedAt('2028-01-20T00:00Z', ...records);
+    expect(shiftsIn(chat)?.slice(1, 4)).toEqual(shiftsIn(world.state)?.slice(1, 4));
+    expect(listed(chat)?.[0]?.members.map(({ nick }) => nick)).toEqual([onCall(world)]);
+  });
+
+  test('names nobody who was erased', async () => {
+    const { world } = await withOverride();
+    world.does(ALICE, { type: 'erase-person', who: 'dave', confirmed: true });
+    expect(await groupsIn(await backupOf(world))).toMatchObject([
+      { schedule: { people: ['carol', 'bob'], overrides: [] } },
+    ]);
+  });
+
+  test('with an unknown zone stops the import', async () => {
+    const schedule = { people: ['ann'], days: 7, start: '2027-01-11T09:00', timeZone: 'Europe/Atlantis' };
+    await expect(importedAt(NOW, { type: 'group', name: 'oncall', schedule })).rejects.toThrow('knows no time zone');
+  });
+});

@@ -1,0 +1,39 @@
+/** A schedule on a real cluster, whose clocks are set ahead. */
+import { DAY_MS } from '../../src/chat/values/limits';
+import { Cluster } from '../support/harness/cluster';
+import { closeAll, closedLater } from '../support/harness/programs';
+import { openSession } from '../support/harness/session';
+import { until } from '../support/harness/until';
+import { personKey } from '../support/people';
+
+afterEach(closeAll);
+
+test('a handover that falls into an outage happens once afterwards, and the leader plans further ones', async () => {
+  const cluster = await Cluster.create({});
+  closedLater({ close: () => cluster.stop() });
+  cluster.configure((config) => Object.assign(config, { people: { ...config.people, firstAdmin: personKey(1) } }));
+  const clocks = [1, 2, 3].map((id) => cluster.fastClock(id, false));
+  cluster.startAll();
+  await cluster.untilServing();
+  const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
+  await ann.post({ type: 'join', room: 'lobby' });
+  await ann.invite({ type: 'invite-person', nick: 'bob' });
+  const start = `${new Date(Date.now() + 2 * DAY_MS).toISOString().slice(0, 10)}T09:00`;
+  const timing = { days: 60, start, timeZone: 'Asia/Kolkata' };
+  const schedule = { type: 'set-schedule', group: 'oncall', nicks: ['bob', 'ann'], present: 'ann', ...timing } as const;
+  expect(await ann.post(schedule)).toMatchObject({ type: 'ack' });
+  const shifts = async () => (await ann.query('shifts', { group: 'oncall' }).catch(() => undefined)) ?? [];
+  const planned = await shifts();
+  expect(planned[1]).toMatchObject({ nick: 'bob', from: `${start.slice(0, 10)}T03:30:00.000Z` });
+
+  await Promise.all([1, 2].map((id) => cluster.signal(`server ${id}`, 'SIGKILL')));
+  for (const setAhead of clocks) setAhead(40 * DAY_MS);
+  cluster.startServer(1);
+  await cluster.untilServing();
+  await until(
+    'further handovers are planned',
+    async () => ((await shifts()).at(-1)?.to ?? '') > (planned.at(-1)?.to ?? ''),
+  );
+  expect((await shifts()).slice(0, 2)).toEqual(planned.slice(1, 3));
+  expect(await ann.query('groups', {})).toMatchObject([{ members: [{ nick: 'bob' }] }]);
+});
