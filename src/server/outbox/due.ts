@@ -12,7 +12,7 @@ import {
   rulesOf,
 } from '../../chat/features/outbox/contact-methods';
 import { MailSettings } from '../../chat/features/outbox/mail-state';
-import { pagerOf } from '../../chat/features/outbox/pager-state';
+import { isRemoved, pagerOf } from '../../chat/features/outbox/pager-state';
 import { isTrustedPage, MAX_RETRY_MS } from '../../chat/features/outbox/queue';
 import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
 import { isPaused } from '../../chat/features/settings/quiet-hours';
@@ -186,6 +186,7 @@ function whyOver(
 ): EndedNotification['why'] | undefined {
   const { form, device } = method;
   const { time, isShown, isDeleted, isReminder } = notification;
+  if (isRemoved(chat, method)) return 'other';
   const isGone = isLost(chat, { person: key, device }, notification);
   // Reading an urgent message, or being active elsewhere, does not acknowledge it.
   if (escalationIn(chat, key, notification)) return isGone ? (isShown ? 'other' : 'quietly') : undefined;

@@ -13,7 +13,7 @@ import {
   touchedContacts,
 } from '../../chat/features/outbox/contact-methods';
 import { TransactionalMails } from '../../chat/features/outbox/mail-state';
-import { Pagers } from '../../chat/features/outbox/pager-state';
+import { isRemoved, Pagers } from '../../chat/features/outbox/pager-state';
 import { ChannelOffers, presentOffer, senderOf } from '../../chat/features/outbox/senders';
 import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
 import type { Applied } from '../../chat/state/applied';
@@ -164,6 +164,7 @@ export class OutboxRequests {
     const messageAt = (position: number) => shown([work.messages.get(position) ?? []].flat())[0];
     const queued = work.chosen
       .filter(({ method }) => methodNumbered(chat, method.number))
+      .filter(({ method, due }) => due.type === 'withdraw' || !isRemoved(chat, method))
       .flatMap((one) => notificationOf(chat, one, messageAt, this.context.logClock.now.time) ?? []);
     const due = [...queued, ...this.transactionalMails(request, queued)].filter(({ channel }) => sends(channel));
     const againMs = through < work.missed.through ? 0 : work.againMs;
@@ -202,7 +203,7 @@ export class OutboxRequests {
     const { chat } = this.context;
     const { person = '', method } = methodNumbered(chat, id) ?? {};
     const queued = method?.notifications.find(({ position }) => position === page);
-    if (!method || !queued) return true;
+    if (!method || !queued || isRemoved(chat, method)) return true;
     return kindOf(chat, person, method, queued) !== 'page' || isLost(chat, { person, device: method.device }, queued);
   }
 

@@ -182,6 +182,7 @@ test('after random commands, no table mutates a row in place, and the state matc
     'serviceFailures',
     'attemptCounts',
     'pageWaits',
+    'secondDismissals',
     'pagerRings',
   ]);
 });

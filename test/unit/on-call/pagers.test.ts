@@ -2,16 +2,18 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import { channelHealth } from '../../../src/chat/features/outbox/channel-health';
+import { MAX_REMOVED_PAGERS } from '../../../src/chat/features/outbox/contact-methods';
 import { setMailMethod } from '../../../src/chat/features/outbox/mail-state';
 import { PagerRings, Pagers } from '../../../src/chat/features/outbox/pager-state';
 import { senderOf } from '../../../src/chat/features/outbox/senders';
+import { conversationKey } from '../../../src/chat/state/rooms';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { pass } from '../chat/monitor';
 import { CAROL, DAVE, GATEWAY, post, setFallback, setGroup } from '../chat/on-call';
 import { runQuery } from '../chat/queries';
 import { endpointOf } from '../chat/subscribing';
-import { ALICE, BOB, code, id, type World } from '../chat/world';
+import { ALICE, BOB, code, id, restored, type World } from '../chat/world';
 import { addPager, contentOf, dueBy, linkOf, listed, offer, reportOf, sendBy, setPager, withChannels } from './outbox';
 import { answerTo, fire, must, noticesTo, pages, staffed } from './staffed';
 
@@ -127,11 +129,49 @@ describe('a pager is removed', () => {
     ['by a recovery', ALICE, { type: 'recover', nick: 'bob', code: code('link') }],
     ['with its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
     ['by its person', BOB, { type: 'remove-pager', service: 'ntfy' }],
-  ])('%s, and the links that it was sent end', (_, session, command) => {
+  ])('%s: its links end, and it is only told that its page is over', (_, session, command) => {
     const { world, page } = paged();
     must(world, session, command);
     expect(answerTo(world, GATEWAY, linkOf(page))).toContain('no longer');
-    expect([world.state.table(Pagers).size, dueBy(world, 'ntfy')]).toEqual([0, []]);
+    expect(sendBy(world, 'ntfy')).toMatchObject([{ kind: 'dismissal', address: 'topic', ended: page?.sent }]);
+    pass(world, 10 * MINUTE_MS);
+    expect(dueBy(world, 'ntfy')).toEqual([]);
+    pass(world, HOUR_MS);
+    expect(world.state.table(Pagers).size).toBe(0);
+  });
+
+  test('by its successor, and is then told that its page is over, while the repetitions go to the successor', () => {
+    const { world } = paged();
+    must(world, BOB, setPager('ntfy', 'second'));
+    must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+    const sent = () => sendBy(world, 'ntfy').map(({ kind, address }) => `${kind} to ${address}`);
+    expect([sent(), pagersOf(world)]).toEqual([['dismissal to topic', 'dismissal to second'], ['second ready']]);
+    pass(world, 5 * MINUTE_MS);
+    expect(sent()).toEqual(['page to second']);
+  });
+
+  test('before its page was sent, and then neither gets that page nor counts as a way to reach its person', () => {
+    const world = addPager(withChannels(), BOB);
+    fire(world, CRITICAL);
+    must(world, BOB, { type: 'remove-pager', service: 'ntfy' });
+    expect([listed(dueBy(world, 'ntfy')), reachedBy(world)]).toEqual([['dismissal to bob'], ['push']]);
+  });
+
+  test('again and again while its service is down, and only the latest few wait for their dismissals', () => {
+    const world = withChannels();
+    for (let count = 0; count < PAGER_SETUPS.ofOnePerDay; count += 1) {
+      must(world, BOB, setPager('ntfy', `topic${count}`));
+      const [{ method, test } = {}] = world.state.table(Pagers).rows().slice(-1);
+      const room = world.state.roomsByKey.get(conversationKey(keyFor(BOB), keyFor(BOB)))?.id ?? 0;
+      must(world, GATEWAY, {
+        type: 'acknowledge-page',
+        method: method ?? 0,
+        room,
+        index: test?.index ?? 0,
+        revision: 0,
+      });
+    }
+    expect(restored(world.state).table(Pagers).size).toBe(1 + MAX_REMOVED_PAGERS);
   });
 
   test.each([
@@ -299,6 +339,29 @@ describe('with two gateways,', () => {
     expect([senderOf(world.state, 'ntfy'), senderOf(world.state, 'mail')]).toEqual([SECOND, GATEWAY]);
     must(world, GATEWAY, offer('ntfy'));
     expect(senderOf(world.state, 'ntfy')).toBe(SECOND);
+  });
+
+  test('a page is withdrawn again a minute after a failover, because the dead gateway may have sent it late', () => {
+    const world = twoGateways();
+    fire(world, CRITICAL);
+    const [page] = dueBy(world, 'ntfy');
+    world.unassign(GATEWAY);
+    const send = () => dueBy(world, 'ntfy').filter((one) => must(world, SECOND, reportOf(one)));
+    must(world, CAROL, { type: 'acknowledge', room: 'ops', index: 1 });
+    expect([listed(send()), send()]).toEqual([['dismissal to bob'], []]);
+    pass(world, 70_000);
+    expect(send()).toMatchObject([{ kind: 'dismissal', ended: page?.sent }]);
+    pass(world, 70_000);
+    expect(send()).toEqual([]);
+  });
+
+  test('a page that is still open a minute after a failover is neither withdrawn nor sent again', () => {
+    const world = twoGateways();
+    fire(world, CRITICAL);
+    world.unassign(GATEWAY);
+    for (const one of dueBy(world, 'ntfy')) must(world, SECOND, reportOf(one));
+    pass(world, 70_000);
+    expect(dueBy(world, 'ntfy')).toEqual([]);
   });
 
   test('a page is not sent again if the gateway that has sent it reports that after losing the channel', () => {

@@ -56,7 +56,7 @@ import { isWayIn } from '../credentials/passkeys';
 import { cancelLinksOf, endJoinLinks, revoke } from '../credentials/revocation';
 import { issue, renewDeviceAllowance } from '../credentials/sign-in';
 import { forgetMailSettings } from '../outbox/mail-state';
-import { Pagers, pagersOf } from '../outbox/pager-state';
+import { pagersOf, removePagers } from '../outbox/pager-state';
 import { endClaimsOf } from '../programs/locks';
 import { type AdminResult, adminCommand, reason } from '../rooms/moderation';
 import { GuestEndDates } from './guest-end-dates';
@@ -378,7 +378,7 @@ export function lockOut(application: Application, person: EditablePerson, refusa
   state.endCode(person);
   cancelLinksOf(application, person.key);
   forgetMailSettings(state, person.key);
-  state.table(Pagers).deleteAll(pagersOf(state, person.key));
+  removePagers(state, person.key, pagersOf(state, person.key));
   for (const { key } of workingBotsOf(state, person.key))
     lockOut(application, state.editPerson(key), refuse('owner-locked-out', person.nick));
 }

@@ -18,7 +18,7 @@ import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
 import { PAGER_SERVICES } from '../../values/pager-services';
 import { explain, refuse } from '../../values/refusals';
 import { forgetMailSettings, MailSettings, mailMethodOf } from '../outbox/mail-state';
-import { Pagers, pagersOf } from '../outbox/pager-state';
+import { pagersOf, removePagers } from '../outbox/pager-state';
 import { deviceLinkOf, dropLinkedAddress, endDeviceLink } from './device-links';
 import { Grants, grantsOf, traceTheft } from './grants';
 import { isLastWayIn } from './passkeys';
@@ -235,7 +235,7 @@ function disownPagers({ application, state, person }: Request, removed: readonly
   for (const pager of pagersOf(state, person.key).filter(({ setBy }) => removed.some(({ id }) => id === setBy))) {
     const { title } = PAGER_SERVICES[pager.service];
     const isSuspect = pager.unconfirmedUntil !== undefined || mayBeThiefs(state, pager.setAt, theft);
-    if (isSuspect) state.table(Pagers).deleteAll([pager]);
+    if (isSuspect) removePagers(state, person.key, [pager]);
     const text = isSuspect
       ? `Your pager (${title}) rings no more, because the removed device has set it up. Add it again under Notifications (/pager).`
       : `Your pages still go to the pager (${title}) that the removed device has set up. Check it under Notifications (/pager).`;

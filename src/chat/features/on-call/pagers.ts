@@ -27,7 +27,17 @@ import { normalizeAddress, PAGER_SERVICE_NAMES, PAGER_SERVICES, PagerService } f
 import { refuse } from '../../values/refusals';
 import { sendPagerNotice } from '../credentials/sign-in';
 import { addContactMethod, type ContactMethod, channelOf, methodNumbered } from '../outbox/contact-methods';
-import { CONFIRM_MS, type Pager, PagerRings, PagerSetups, Pagers, pagerOf, pagersOf } from '../outbox/pager-state';
+import {
+  CONFIRM_MS,
+  isRemoved,
+  type Pager,
+  PagerRings,
+  PagerSetups,
+  Pagers,
+  pagerOf,
+  pagersOf,
+  removePagers,
+} from '../outbox/pager-state';
 import { queueTestPage } from '../outbox/queue';
 import { contactMethodProblem, presentOffer, senderOf } from '../outbox/senders';
 import { acknowledgeCard } from './responses';
@@ -74,9 +84,8 @@ const setPager = command(
 
     // A confirmed pager goes on ringing until its successor is confirmed.
     const pagers = state.table(Pagers);
-    pagers.deleteAll(
-      pagersOf(state, person.key).filter((one) => one.service === service && one.unconfirmedUntil !== undefined),
-    );
+    const ofService = pagersOf(state, person.key).filter((one) => one.service === service);
+    pagers.deleteAll(ofService.filter((one) => one.unconfirmedUntil !== undefined));
     const method = addContactMethod(state, person.key, service, address);
     const origin = { method: method.number, person: person.key, service, setBy: credential.id, setAt: time };
     pagers.put({ ...origin, unconfirmedUntil: now + CONFIRM_MS, refusal: '', receipts: [] });
@@ -94,7 +103,7 @@ const setPager = command(
 const removePager = command('remove-pager', { service: PagerService }, (request, { service }): Result => {
   const { application, state, person, credential } = request;
   const removed = pagersOf(state, person.key).filter((one) => one.service === service);
-  state.table(Pagers).deleteAll(removed);
+  removePagers(state, person.key, removed);
   if (removed.every((one) => one.unconfirmedUntil !== undefined)) return;
   sendPagerNotice(application, credential, service, 'removed');
 }).publish('remove your pager of this service');
@@ -108,9 +117,8 @@ function acknowledgeTest(application: Application, pager: Pager, { address }: Co
   tell(application, person, text, NOTICE_SENDER_NICK, { knownTo: [] });
   state.editPerson(person);
   if (unconfirmedUntil === undefined) return;
-  state
-    .table(Pagers)
-    .deleteAll(pagersOf(state, person).filter((one) => one.service === service && one.method !== method));
+  const replaced = pagersOf(state, person).filter((one) => one.service === service && one.method !== method);
+  removePagers(state, person, replaced);
   const setups = state.table(PagerSetups);
   for (const one of setups.find('addressHash', hashOfAddress(service, address)))
     setups.put({ ...one, addressHash: '' });
@@ -133,7 +141,7 @@ const acknowledgePage = gatewayCommand(
     const { person: key = '', method } = methodNumbered(state, reference.method) ?? {};
     const person = state.people.get(key);
     const room = state.resolveRoom(key, reference.room) ?? '';
-    if (!method || !isReachable(state, person, room) || isLockedOut(state, person.number))
+    if (!method || isRemoved(state, method) || !isReachable(state, person, room) || isLockedOut(state, person.number))
       return refuse('page-link-ended');
     // After a restore, the reference of an earlier page may name another message.
     if ((reference.log ?? state.logId) !== state.logId) return refuse('page-link-ended');

@@ -85,7 +85,7 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
 
 /** Whether the last round has changed who is paged. A gateway learns of smaller changes when it next asks. */
 export function hasNewStandbyList(state: ChatState): boolean {
-  const confirmed = state.table(Pagers).changesOf('unconfirmedUntil', 'method');
+  const confirmed = state.table(Pagers).changesOf('unconfirmedUntil', 'removedUntil', 'method');
   const addresses = state.table(MailSettings).changesOf('setAt');
   return [state.table(AlertGroups).changes, state.table(UserGroups).changes, confirmed, addresses].some(
     ({ length }) => length > 0,

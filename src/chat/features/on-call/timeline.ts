@@ -25,7 +25,7 @@ import { CHANNELS } from '../../values/outbox';
 import { type Reason, TIMELINE_ROW, type TimelineRow } from '../../values/timeline';
 import { formatRepetitions, formatTimelineRow } from '../../values/timeline-text';
 import { type ContactMethod, channelOf, contactMethodsOf, methodNumbered } from '../outbox/contact-methods';
-import { isUnconfirmed } from '../outbox/pager-state';
+import { isRemoved, isUnconfirmed } from '../outbox/pager-state';
 import { senderOf } from '../outbox/senders';
 import { ignores, Settings } from '../settings/settings';
 import { workingContactMethods } from './coverage';
@@ -102,7 +102,7 @@ function unsent(state: ChatState, { key, number: person }: Person, unrung: reado
     return senderOf(state, channelOf(method)) === '' ? 'no-gateway' : undefined;
   };
   return contactMethodsOf(state, key).flatMap((method) => {
-    const reason = whyNotSent(method);
+    const reason = !isRemoved(state, method) && whyNotSent(method);
     return reason ? { what: 'not-sent', person, method: method.number, channel: channelOf(method), reason } : [];
   });
 }

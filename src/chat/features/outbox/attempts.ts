@@ -13,7 +13,6 @@ import { Credentials } from '../../state/credentials';
 import { conversationKey } from '../../state/rooms';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
-import { MINUTE_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
@@ -27,13 +26,11 @@ import {
 } from './contact-methods';
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
 import { recordPageAttempt } from './page-attempts';
-import { MAX_RECEIPTS, type Pager, PagerSetups, Pagers, pagerOf } from './pager-state';
+import { MAX_RECEIPTS, type Pager, PagerSetups, Pagers, pagerOf, RINGING_MS } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
+import { noteSender, SecondDismissals } from './second-dismissals';
 import { ChannelOffers, recordOffer, ServerUrl } from './senders';
 import { AttemptCounts, countAttempt, PageWaits, ServiceFailures, UnacceptedPages } from './statistics';
-
-/** How long a service is asked whether a page was acknowledged in its app. It covers the longest wait for a repetition. */
-const RECEIPT_MS = 35 * MINUTE_MS;
 
 /**
  * `id` is the number of a contact method, or the ID of a transactional mail. `detail` is what the service has answered, or
@@ -85,6 +82,7 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
   recordPageAttempt(application, person, method, attempt);
+  noteSender(state, method);
   const pager = pagerOf(state, method);
   const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
   const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
@@ -151,7 +149,7 @@ function recordAtPager(
   const over = [...ended, ...(isAccepted && isFirst ? sent : [])].map(({ position }) => position);
   const kept = pager.receipts.filter(({ position, until }) => now < until && !over.includes(position));
   const position = sent[0]?.position ?? 0;
-  const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RECEIPT_MS }] : [];
+  const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RINGING_MS }] : [];
   // A failure of the whole service says nothing about the address, but the person who waits for a test must learn of it.
   const isAboutAddress =
     sent.length > 0 &&
@@ -209,5 +207,5 @@ export const attempts = feature({
     { ...report, ...SINCE },
     { ...offer, ...SINCE },
   ],
-  tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits],
+  tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits, SecondDismissals],
 });

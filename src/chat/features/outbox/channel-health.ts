@@ -10,7 +10,7 @@ import type { ChannelHealth } from '../../values/channel-health';
 import type { PersonKey } from '../../values/ids';
 import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../values/outbox';
 import { Contacts, channelOf, methodNumbered } from './contact-methods';
-import { confirmedMethodsOf } from './pager-state';
+import { confirmedMethodsOf, isRemoved } from './pager-state';
 import { anyGatewayProblem, noSenderFor, presentOffer } from './senders';
 import { pushHostOf, ServiceFailures, serviceKey } from './statistics';
 
@@ -81,7 +81,9 @@ function ofChannel(state: ChatState, channel: ChannelName, users: readonly Perso
 function ofAttempts(state: ChatState, channel: ChannelName, host = ''): Verdict {
   const what = CHANNELS[channel].noun + (host && ` through ${host}`);
   const failure = state.table(ServiceFailures).get(serviceKey(channel, host));
-  const people = failure?.methods.filter((one) => hasAccess(state, methodNumbered(state, one)?.person ?? '')) ?? [];
+  const isInUse = (number: number) =>
+    hasAccess(state, methodNumbered(state, number)?.person ?? '') && !isRemoved(state, { number });
+  const people = failure?.methods.filter(isInUse) ?? [];
   // A failure of addresses ends when those are removed.
   if (!failure || (!failure.outage && failure.methods.length > 0 && people.length === 0))
     return { level: 'ok', text: `the next ${what} can be sent`, advice: '' };

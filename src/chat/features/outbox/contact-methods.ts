@@ -20,8 +20,12 @@ export const MAX_CONTACT_METHODS = 10_000;
 /** How many notifications one contact method keeps that are waiting to be sent, or to be withdrawn. */
 export const MAX_NOTIFICATIONS = 32;
 
-/** Besides their push subscriptions, a person has one e-mail address, and for each service a pager and its unconfirmed successor. */
-export const MAX_METHODS_OF_ONE = MAX_CONTACT_METHODS_OF_ONE + 1 + 2 * PAGER_SERVICE_NAMES.length;
+/** How many of a person's removed pagers may be waiting to be told that their pages are over. */
+export const MAX_REMOVED_PAGERS = 2 * PAGER_SERVICE_NAMES.length;
+/** A person has, for each service, a pager and its unconfirmed successor. */
+export const MAX_PAGERS_OF_ONE = 2 * PAGER_SERVICE_NAMES.length + MAX_REMOVED_PAGERS;
+/** Besides their push subscriptions and their pagers, a person has one e-mail address. */
+export const MAX_METHODS_OF_ONE = MAX_CONTACT_METHODS_OF_ONE + MAX_PAGERS_OF_ONE + 1;
 
 /** The longest address is the endpoint URL of a push subscription. */
 export const Address = textTo(1024);

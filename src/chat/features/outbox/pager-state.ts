@@ -12,11 +12,19 @@ import { NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { PAGE_REFERENCE, Receipt } from '../../values/outbox';
-import { PAGER_SERVICE_NAMES, PagerService } from '../../values/pager-services';
-import { type ContactMethod, contactMethodsOf, updateContactMethods } from './contact-methods';
+import { PagerService } from '../../values/pager-services';
+import {
+  type ContactMethod,
+  contactMethodsOf,
+  MAX_PAGERS_OF_ONE,
+  MAX_REMOVED_PAGERS,
+  updateContactMethods,
+} from './contact-methods';
 
 /** How long a new pager waits for the acknowledgement of its test page, before it is removed. */
 export const CONFIRM_MS = HOUR_MS;
+/** How long a page may ring, and be acknowledged in its service's app. It covers the longest wait for a repetition. */
+export const RINGING_MS = 35 * MINUTE_MS;
 /** How many of a pager's latest pages can be acknowledged in its service's app. */
 export const MAX_RECEIPTS = 8;
 
@@ -30,8 +38,12 @@ const Pager = record({
   setAt: count,
   /** Set until its first test page is acknowledged: when it is removed otherwise, on the log's monotonic clock. */
   unconfirmedUntil: optional(count),
+  /** Set once it is removed, after which it is only told that its pages are over: when its row is deleted, on the same clock. */
+  removedUntil: optional(count),
   /** The notice in its person's own conversation for which it has a test page that nobody has acknowledged. */
   test: optional(record({ index: count, position: count, isAccepted: flag })),
+  /** The session of the gateway that sent its channel when its queue last changed. */
+  sender: optional(textTo(16)),
   /** Why the service has refused the latest page to this address. */
   refusal: Problem,
   /** The pages whose acknowledgement a gateway asks the service for, until a time on the log's monotonic clock. */
@@ -46,10 +58,10 @@ export const Pagers = table('pagers', {
     person: ({ person }) => person,
     polled: ({ service, receipts }) => (receipts.length > 0 ? service : undefined),
   },
-  bounds: (limits) => ({ rows: 2 * PAGER_SERVICE_NAMES.length * limits.people }),
-  expiresAt: ({ unconfirmedUntil }) => unconfirmedUntil,
+  bounds: (limits) => ({ rows: MAX_PAGERS_OF_ONE * limits.people }),
+  expiresAt: ({ unconfirmedUntil, removedUntil }) => unconfirmedUntil ?? removedUntil,
   sweepDelayMs: () => MINUTE_MS,
-  deleteOn: { personRemoved: ['person'], personErased: ['person'], personForgotten: ['person'] },
+  deleteOn: { personErased: ['person'], personForgotten: ['person'] },
   onDelete: ({ person, method }, state) =>
     updateContactMethods(state, person, (one) => (one.number === method ? undefined : one)),
   since: VERSION_0_6,
@@ -87,12 +99,33 @@ export function pagerOf(state: ChatState, { number }: Pick<ContactMethod, 'numbe
   return state.table(Pagers).get(String(number));
 }
 
-/** A person's pagers, oldest first. */
+/** A person's pagers that are not removed, oldest first. */
 export function pagersOf(state: ChatState, person: PersonKey): readonly Pager[] {
   return state
     .table(Pagers)
     .find('person', person)
+    .filter(({ removedUntil }) => removedUntil === undefined)
     .sort((a, b) => a.method - b.method);
+}
+
+/**
+ * Removes some of a person's pagers. A confirmed one may still be ringing, so it keeps its address and its queue for as long
+ * as a page can ring. An unconfirmed one goes at once, because its address may be a stranger's, and a test stops by itself.
+ */
+export function removePagers(state: ChatState, person: PersonKey, removed: readonly Pager[]): void {
+  const pagers = state.table(Pagers);
+  const removedUntil = state.monotonicTime + RINGING_MS;
+  for (const pager of removed)
+    if (pager.unconfirmedUntil === undefined) pagers.put({ ...pager, removedUntil, test: undefined, receipts: [] });
+    else pagers.deleteAll([pager]);
+  const waiting = pagers.find('person', person).filter((one) => one.removedUntil !== undefined);
+  waiting.sort((a, b) => Number(b.removedUntil) - Number(a.removedUntil) || b.method - a.method);
+  pagers.deleteAll(waiting.slice(MAX_REMOVED_PAGERS));
+}
+
+/** Whether a contact method is a removed pager, which gets nothing but dismissals. */
+export function isRemoved(state: ChatState, method: Pick<ContactMethod, 'number'>): boolean {
+  return pagerOf(state, method)?.removedUntil !== undefined;
 }
 
 /** Whether a contact method is a pager that gets nothing but its test page, because nobody has acknowledged that yet. */
@@ -101,7 +134,7 @@ export function isUnconfirmed(state: ChatState, method: ContactMethod): boolean 
 }
 
 export function confirmedMethodsOf(state: ChatState, person: PersonKey): readonly ContactMethod[] {
-  return contactMethodsOf(state, person).filter((one) => !isUnconfirmed(state, one));
+  return contactMethodsOf(state, person).filter((one) => !isUnconfirmed(state, one) && !isRemoved(state, one));
 }
 
 /** The rings that count against the limit of the account that causes them; undefined if that account has no limit. */

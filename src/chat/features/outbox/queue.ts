@@ -23,7 +23,8 @@ import {
   updateContactMethod,
   updateContactMethods,
 } from './contact-methods';
-import { confirmedMethodsOf, Pagers, pagerOf, takeRing } from './pager-state';
+import { confirmedMethodsOf, isRemoved, Pagers, pagerOf, takeRing } from './pager-state';
+import { noteSender } from './second-dismissals';
 
 /** The maximum number of contact methods that one command may add a notification to. This bounds the command's work. */
 export const MAX_NOTIFIED = 256;
@@ -104,8 +105,9 @@ export function queuePage(state: ChatState, person: PersonKey, message: Notified
  * Queues a page or a test for one contact method, and clears its backoff. Earlier failures must not delay the gateway that
  * takes over after the first attempt either. Only a push subscription keeps them, because they show that it is broken.
  */
-export function queueAtOnce(state: ChatState, { number }: ContactMethod, message: NotifiedMessage): void {
-  updateContactMethod(state, number, (one) => {
+export function queueAtOnce(state: ChatState, method: ContactMethod, message: NotifiedMessage): void {
+  noteSender(state, method);
+  updateContactMethod(state, method.number, (one) => {
     const failures = rulesOf(one).isOfDevice || !state.isEnabled(VERSION_0_6) ? one.failures : 0;
     return { ...enqueued(state, one, message, false), failures, retryAt: 0 };
   });
@@ -128,7 +130,7 @@ export function movePages(
   const isUnsent = ({ room, index, isShown }: QueuedNotification) =>
     room === from.room && index === from.index && !isShown;
   updateContactMethods(state, person, (one) => {
-    const page = one.notifications.find(isUnsent);
+    const page = !isRemoved(state, one) && one.notifications.find(isUnsent);
     return page ? enqueued(state, one, { ...to, time: page.time }, false) : one;
   });
 }

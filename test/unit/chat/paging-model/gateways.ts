@@ -6,6 +6,7 @@
 import type { Command, CommandOf } from '../../../../src/chat/api/commands';
 import { Contacts, channelOf } from '../../../../src/chat/features/outbox/contact-methods';
 import { confirmationOf } from '../../../../src/chat/features/outbox/mail-state';
+import { isRemoved } from '../../../../src/chat/features/outbox/pager-state';
 import { senderOf } from '../../../../src/chat/features/outbox/senders';
 import type { EventRun } from '../../../../src/chat/values/events';
 import {
@@ -202,7 +203,8 @@ export class Gateways {
     const { model } = this;
     const { kind, channel, nick, address, page, sent } = due;
     const isConfirmed = !isPagerService(channel) || this.confirmed.has(address);
-    const method = isConfirmed ? model.roster.people.get(nick)?.methods.get(channel) : undefined;
+    const isOwn = isConfirmed && !isRemoved(this.world.state, { number: due.id });
+    const method = isOwn ? model.roster.people.get(nick)?.methods.get(channel) : undefined;
     const failure = this.results.get(channel);
     // A push service has no other failure than `retry`, and a mail cannot be withdrawn.
     const ofService = failure && channel === 'web-push' ? 'retry' : (failure ?? 'accepted');
