@@ -91,7 +91,7 @@ test('the example calls and texts once for each signed page to an allowed number
   expect(twilio.requests).toEqual([]);
 
   twilio.answer = (response) => response.writeHead(503).end();
-  expect((await send(page)).result).toBe('unavailable');
+  expect((await send(page)).result).toBe('retry');
   twilio.requests.length = 0;
   twilio.answer = (response) => response.writeHead(201).end();
   for (const _ of ['a page', 'its duplicate']) expect((await send(page)).result).toBe('accepted');

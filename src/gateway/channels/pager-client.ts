@@ -37,6 +37,9 @@ export interface Answer {
   readonly isHtml: boolean;
 }
 
+/** The service was reached and was sent the whole request, but has given no complete answer. */
+export class UnansweredError extends Error {}
+
 export class PagerClient {
   private readonly url: URL;
   private readonly protocol: typeof http | typeof https;
@@ -83,9 +86,13 @@ export class PagerClient {
   /** Waits for the result of a request, and ends the request if it fails or is late. */
   private finish<Result>(request: http.ClientRequest, result: Promise<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
+      let wasSent = false;
+      request.on('finish', () => {
+        wasSent = true;
+      });
       const fail = (what: string) => {
+        reject(new (wasSent ? UnansweredError : Error)(clipped(`${this.url.host} ${what}`, MAX_PROBLEM_UNITS)));
         request.destroy();
-        reject(new Error(`${this.url.host} ${what}`));
       };
       const onError = ({ code }: NodeJS.ErrnoException) => fail(`cannot be reached (${code})`);
       const onTimeout = () => fail(`does not answer within ${PAGER_TIMEOUT_MS / 1000} s`);

@@ -102,6 +102,15 @@ describe('the check of a channel', () => {
     expect(failing(both)).toEqual(['problem: channel ntfy']);
   });
 
+  test("stays a warning while one member's address keeps failing, and the others are paged at once", () => {
+    const world = addPager(addPager(withChannels(), BOB, 'webhook'), DAVE, 'webhook', '+15550199');
+    post(world, CAROL, { type: 'say', room: 'ops', text: '@dave', kind: 'urgent' });
+    for (let tries = 0; tries < 40; tries += 1, pass(world, 30_000)) sendBy(world, 'webhook', 'retry');
+    expect(failing(world)).toEqual(['warning: channel webhook']);
+    fire(world, CRITICAL);
+    expect(listed(dueBy(world, 'webhook'))[0]).toBe('page to bob');
+  });
+
   test.each([
     ['rejected', []],
     ['unavailable', ['warning: channel ntfy']],

@@ -341,6 +341,17 @@ describe('with two gateways,', () => {
     expect(senderOf(world.state, 'ntfy')).toBe(SECOND);
   });
 
+  test("they take turns with a page that fails for its address, because the fault may be with one gateway's receiver", () => {
+    const world = twoGateways();
+    fire(world, CRITICAL);
+    const senders = [GATEWAY, SECOND].map((session) => {
+      must(world, session, reportOf(dueBy(world, 'ntfy')[0]!, 'retry'));
+      pass(world, 30_000);
+      return senderOf(world.state, 'ntfy');
+    });
+    expect(senders).toEqual([SECOND, GATEWAY]);
+  });
+
   test('a page is withdrawn again a minute after a failover, because the dead gateway may have sent it late', () => {
     const world = twoGateways();
     fire(world, CRITICAL);

@@ -15,7 +15,14 @@ import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
 import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
-import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
+import {
+  AttemptResult,
+  ChannelName,
+  isPagerService,
+  PAGE_REFERENCE,
+  type PageReference,
+  Receipt,
+} from '../../values/outbox';
 import { refuse } from '../../values/refusals';
 import {
   channelOf,
@@ -29,7 +36,7 @@ import { recordPageAttempt } from './page-attempts';
 import { MAX_RECEIPTS, type Pager, PagerSetups, Pagers, pagerOf, RINGING_MS } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
 import { noteSender, SecondDismissals } from './second-dismissals';
-import { ChannelOffers, recordOffer, ServerUrl } from './senders';
+import { ChannelOffers, passOn, recordOffer, ServerUrl } from './senders';
 import { AttemptCounts, countAttempt, PageWaits, ServiceFailures, UnacceptedPages } from './statistics';
 
 /**
@@ -67,10 +74,13 @@ const report = gatewayCommand(
     aborted: optional(QueueEntry),
     isSeenByCheck: optional(flag),
   },
-  (application, attempt): Result => {
-    const { method } = methodNumbered(application.state, attempt.id) ?? {};
-    if (method && channelOf(method) !== attempt.channel) return refuse('not-push-sender');
-    recordAttempt(application, { ...attempt, problem: attempt.result === 'accepted' ? '' : attempt.detail });
+  (application, attempt, session): Result => {
+    const { channel, id, result, detail, sent } = attempt;
+    const { method } = methodNumbered(application.state, id) ?? {};
+    if (method && channelOf(method) !== channel) return refuse('not-push-sender');
+    recordAttempt(application, { ...attempt, problem: result === 'accepted' ? '' : detail });
+    // The fault may be with the address, or with the receiver on this gateway's host. Trying another gateway delays nobody else.
+    if (isPagerService(channel) && result === 'retry' && sent.length > 0) passOn(application.state, channel, session);
   },
 );
 

@@ -24,7 +24,7 @@ const MAX_LABEL_UNITS = 30;
 const RESERVED_MESSAGES = 100;
 const MAX_REMEMBERED_PAGES = 10_000;
 /** The statuses that concern one topic or message. A member chooses the topic, so they must not pause the channel for everybody. */
-const REJECTIONS = [400, 403, 413];
+const REJECTIONS = [400, 403, 413, 507];
 
 export function createChannel(options: PagerOptions): Channel {
   const client = new PagerClient(options);

@@ -6,10 +6,22 @@ import { Webhook } from 'standardwebhooks';
 import { attempt } from '../../../lib/attempt';
 import { toDate } from '../../../lib/format';
 import type { Channel, Notification, Outcome } from '../channel';
-import { isSuccess, PagerClient, type PagerOptions } from '../pager-client';
+import { type Answer, isSuccess, PagerClient, type PagerOptions, UnansweredError } from '../pager-client';
 
 /** The statuses with which the receiver refuses one address or page. */
 const REJECTIONS = [400, 422];
+/** The statuses with which the receiver refuses this gateway. */
+const REFUSALS = [401, 403, 410];
+
+/**
+ * A receiver that has taken a request may fail in any way because of its address, which a member has chosen. So only a refusal
+ * or a redirect counts against the whole channel.
+ */
+function resultOf(answer: Answer): Outcome['result'] {
+  if (isSuccess(answer)) return 'accepted';
+  if (REJECTIONS.includes(answer.status)) return 'rejected';
+  return answer.status < 400 || REFUSALS.includes(answer.status) ? 'unavailable' : 'retry';
+}
 
 export function createChannel(options: PagerOptions): Channel {
   const client = new PagerClient(options);
@@ -39,9 +51,13 @@ export function createChannel(options: PagerOptions): Channel {
       'webhook-timestamp': String(Math.floor(now.getTime() / 1000)),
       'webhook-signature': signer().sign(stepId, now, body),
     };
-    const answer = await client.request({ method: 'POST', headers, body }, signal);
-    const result = isSuccess(answer) ? 'accepted' : REJECTIONS.includes(answer.status) ? 'rejected' : 'unavailable';
-    return { result, detail: client.describe(answer) };
+    try {
+      const answer = await client.request({ method: 'POST', headers, body }, signal);
+      return { result: resultOf(answer), detail: client.describe(answer) };
+    } catch (error) {
+      if (error instanceof UnansweredError) return { result: 'retry', detail: error.message };
+      throw error;
+    }
   }
 
   /** Only connects, because some receivers act on a request of any method. */

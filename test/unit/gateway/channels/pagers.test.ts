@@ -19,6 +19,9 @@ test('each row of the table of services has its file, and each file has its row'
 });
 
 describe.each(PAGER_SERVICE_NAMES)('%s', (service) => {
+  // The operator's own receiver may fail for one address in any way, and that must not stop the pages to others.
+  const failure = service === 'webhook' ? 'retry' : 'unavailable';
+
   async function open() {
     const receiver = await new Receiver().start();
     const pager = await openPager(service, `${receiver.url}/hidden`, () => SECRET);
@@ -35,13 +38,13 @@ describe.each(PAGER_SERVICE_NAMES)('%s', (service) => {
   test.each([
     ['never answers', () => {}],
     ['never ends its answer', (response) => response.writeHead(200).write('{')],
-  ] as [string, Receiver['answer']][])('is unavailable at the deadline if the service %s', async (_, answer) => {
+  ] as [string, Receiver['answer']][])('gives up at the deadline if the service %s', async (_, answer) => {
     const { send, receiver, time, host } = await open();
     receiver.answer = answer;
     const sent = send(page);
     await until('a request', () => receiver.requests.length > 0);
     time.pass(PAGER_TIMEOUT_MS);
-    expect(await sent).toEqual({ result: 'unavailable', detail: `${host} does not answer within 10 s` });
+    expect(await sent).toEqual({ result: failure, detail: `${host} does not answer within 10 s` });
   });
 
   test('ends a hanging request when it is aborted, and sends nothing if it was aborted before', async () => {
@@ -52,7 +55,7 @@ describe.each(PAGER_SERVICE_NAMES)('%s', (service) => {
     const sent = send(page, controller.signal);
     await until('a request', () => receiver.requests.length > 0);
     controller.abort();
-    expect(await sent).toMatchObject({ result: 'unavailable' });
+    expect(await sent).toMatchObject({ result: failure });
     expect(receiver.requests).toHaveLength(1);
   });
 
@@ -63,13 +66,13 @@ describe.each(PAGER_SERVICE_NAMES)('%s', (service) => {
       response.writeHead(503).on('drain', write);
       write();
     };
-    expect(await send(page)).toMatchObject({ result: 'unavailable', detail: expect.stringMatching(/answers 503$/) });
+    expect(await send(page)).toMatchObject({ result: failure, detail: expect.stringMatching(/answers 503$/) });
   });
 
-  test.each([307, 401, 404, 429, 500])('is unavailable after status %i, and follows no redirect', async (status) => {
+  test.each([307, 401, 404, 429, 500])('fails after status %i, and follows no redirect', async (status) => {
     const { send, receiver } = await open();
     receiver.answer = (response) => response.writeHead(status, { location: '/elsewhere' }).end();
-    expect(await send(page)).toMatchObject({ result: 'unavailable' });
+    expect(await send(page)).toMatchObject({ result: status <= 401 ? 'unavailable' : failure });
     expect(receiver.requests.filter(({ url }) => !url.startsWith('/hidden'))).toEqual([]);
   });
 
@@ -102,6 +105,13 @@ test('an ntfy server that is too old to clear still gets repetitions, and a dism
     results.push((await send(one)).result);
   expect(results).toEqual(['accepted', 'accepted', 'skipped']);
   expect(receiver.requests.filter(({ headers }) => headers.authorization)).toEqual([]);
+});
+
+test("ntfy's refusal of a UnifiedPush topic without a subscriber concerns only that topic, which any member can choose", async () => {
+  const receiver = await new Receiver().start();
+  receiver.answer = (response) => response.writeHead(507).end('{}');
+  const { send } = await openPager('ntfy', receiver.url, () => '');
+  expect(await send(pageTo('up123456789012'))).toMatchObject({ result: 'rejected' });
 });
 
 test("ntfy's check fails at a web server that answers everything with 200", async () => {

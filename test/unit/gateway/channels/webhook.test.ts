@@ -46,6 +46,10 @@ test.each([
   [422, 'rejected'],
   [403, 'unavailable'],
   [410, 'unavailable'],
+  [404, 'retry'],
+  [429, 'retry'],
+  [500, 'retry'],
+  [504, 'retry'],
 ])('status %i gives the result %s', async (status, result) => {
   const { receiver, send } = await open();
   receiver.answer = (response) => response.writeHead(status).end();
