@@ -250,6 +250,8 @@ export const REFUSAL_TEXTS = {
       'the chat has sent too many test pages in a week; ask an admin, or try again later',
     'pager-never-answers': (max: number) =>
       `that address has not acknowledged ${max} test pages, so it gets no more this week; check it, or use another`,
+    'too-many-unanswered-calls': (max: number) =>
+      `${max} of your test pages to phone numbers were not acknowledged this week; use another service, or wait`,
     'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
     'too-many-test-alerts': (max: number) =>
       `you have sent ${max} urgent messages and test alerts in an hour; try again later`,

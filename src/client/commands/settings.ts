@@ -2,7 +2,7 @@
 import { MAX_PAUSE_MINUTES } from '../../chat/values/limits';
 import { PAGER_SERVICE_NAMES, PAGER_SERVICES } from '../../chat/values/pager-services';
 import { endOfDay, localTimeZone, parseFutureTime, UNIT_MS } from '../text/dates';
-import { type Action, bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
+import { type Action, bareNick, inRoom, needs, onOrOff, post, problem, queryRows } from './actions';
 import type { CommandEntry } from './entry';
 
 const SHOW = queryRows('own-settings');
@@ -103,6 +103,8 @@ export const SETTINGS: readonly CommandEntry[] = [
       if (!service) return needs('pager', `one of ${PAGER_SERVICE_NAMES.join(', ')}`);
       if (/^(off|remove)$/i.test(address)) return post({ type: 'remove-pager', service });
       const { canMakeUpAddress, addressName } = PAGER_SERVICES[service];
+      if (address && canMakeUpAddress)
+        return problem(`/pager ${service} takes no ${addressName}, because it makes up one that nobody can guess`);
       return address || canMakeUpAddress
         ? post({ type: 'set-pager', service, address })
         : needs(`pager ${service}`, `your ${addressName}`);

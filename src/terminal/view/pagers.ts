@@ -1,5 +1,6 @@
 /** The contents of the pane that `/pager` opens: the state of each pager, and what to do next. Pure. */
 
+import { chosenAddressWarning } from '../../chat/values/chosen-address';
 import { PAGER_SERVICES } from '../../chat/values/pager-services';
 import { formatPagerState, howToConfirm, NO_PAGER_SERVICE, type PagerRow } from '../../client/text/pagers';
 import { printableLine, wrap } from '../state/cells';
@@ -42,7 +43,9 @@ function stepsOf(pager: PagerRow, hasQrCode: boolean): readonly string[] {
   const { addressName, canMakeUpAddress } = PAGER_SERVICES[service];
   if (status === 'none')
     return [`To set it up, enter /pager ${service}${canMakeUpAddress ? '' : ` and your ${addressName}`}`];
+  const warning = address && chosenAddressWarning(service, address);
   return [
+    ...(warning ? [warning] : []),
     ...(isConfirmed ? [] : [howToConfirm(pager, hasQrCode)]),
     ...(serverUrl ? [`server: ${serverUrl}`] : []),
     ...(address ? [`${addressName}: ${address}`] : []),

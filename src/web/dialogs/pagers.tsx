@@ -1,5 +1,6 @@
 /** The section of the Notifications dialog in which a person sets up the pagers that ring their silenced phone. */
 
+import { chosenAddressWarning } from '../../chat/values/chosen-address';
 import { PAGER_SERVICES } from '../../chat/values/pager-services';
 import { formatPagerState, howToConfirm, NO_PAGER_SERVICE, type PagerRow } from '../../client/text/pagers';
 import { Button, Field, Form } from './controls';
@@ -51,6 +52,7 @@ function Pager({ pager, isInUse }: { pager: PagerRow; isInUse: boolean }) {
   const { requests } = useDialogContext().chat;
   const { service, status, isConfirmed, address = '', serverUrl, subscribeUrl, phoneSetting } = pager;
   const { title, addressName } = PAGER_SERVICES[service];
+  const warning = address && chosenAddressWarning(service, address);
   const tile = isConfirmed ? <Tile icon="check" health="healthy" /> : <Tile icon="clock" />;
   return (
     <div>
@@ -76,6 +78,7 @@ function Pager({ pager, isInUse }: { pager: PagerRow; isInUse: boolean }) {
         </Entry>
       </div>
       <div class="pager-steps">
+        {warning && <p>{warning}</p>}
         {!isConfirmed && <p>{howToConfirm(pager, subscribeUrl !== undefined)}</p>}
         {!isConfirmed && subscribeUrl && <QrCode text={subscribeUrl} />}
         {!isConfirmed && subscribeUrl && <a href={subscribeUrl}>Subscribe on this device</a>}

@@ -105,7 +105,30 @@ describe('a new pager', () => {
   });
 });
 
+test.each([
+  ['alerts', true],
+  [`synod-${'ab'.repeat(16)}`, false],
+])('for the topic %s, the first notice and the security notice warn that it can be guessed: %s', (topic, warns) => {
+  const world = withChannels();
+  must(world, BOB, { type: 'invite', code: code('phone') });
+  world.open(id(0xb2), '', { code: code('phone') });
+  const added = must(world, BOB, setPager('ntfy', topic));
+  const confirmed = must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+  const notices = [added, confirmed].map((done) => noticesTo(BOB, done).at(-1));
+  expect(notices.map((one) => one?.includes('can read and acknowledge your pages'))).toEqual([warns, warns]);
+});
+
 describe("a stranger's address", () => {
+  test('gets at most five test pages in a week from a person who appends digits, even those of their own number', () => {
+    const world = withChannels();
+    const own = '015799999999';
+    for (const digits of ['', '1', '2', '34', own]) must(world, BOB, setPager('webhook', `+4915112345678${digits}`));
+    expect(answerTo(world, BOB, setPager('webhook', '+49151123456785'))).toContain('5 of your test pages');
+    expect([answerTo(world, BOB, setPager()), answerTo(world, CAROL, setPager('webhook'))]).toEqual(['ok', 'ok']);
+    world.sweep(8 * DAY_MS);
+    for (let count = 0; count < 6; count += 1) addPager(world, BOB, 'webhook', own);
+  });
+
   test('gets at most five unanswered test pages in a week, however it is written and whoever asks', () => {
     const world = withChannels();
     const spellings = ['+15550100', '0015550100', '1-555-0100', '+1.555.0100', '15550100'];

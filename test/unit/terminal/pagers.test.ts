@@ -39,6 +39,23 @@ test('the pane shows how to subscribe to a new pager, and follows its state unti
   expect(story.subscribed.map(({ what }) => what)).not.toContain('pagers');
 });
 
+test('/pager takes no ntfy topic, because a word such as "on" would become one that anybody can guess', () => {
+  const story = Story.online().enter('/pager ntfy on');
+  expect(story.effects().filter(({ type }) => type === 'post')).toEqual([]);
+  expect(story.notices.join()).toContain('makes up one that nobody can guess');
+});
+
+test('the pane warns of a topic that Synod has not made up', () => {
+  const shown = (address: string) =>
+    screen(
+      Story.online()
+        .enter('/pager')
+        .hear(answer({ ...NEW, address })),
+    );
+  expect(shown('alerts')).toContain('guesses');
+  expect(shown(`synod-${'ab'.repeat(16)}`)).not.toContain('guesses');
+});
+
 test('without any service, the pane says what the operator must do', () => {
   expect(screen(Story.online().enter('/pager').hear(answer()))).toContain('cluster.json');
 });

@@ -76,9 +76,10 @@ export function sendPagerNotice(
   maker: Credential,
   service: PagerService,
   how: 'set' | 'removed',
+  warning?: string,
 ): void {
   const text = `Your pager (${PAGER_SERVICES[service].title}) was ${how} with your ${labelOf(application.state, maker)}. If that was not you, check Notifications and Devices in your settings (/pager, /devices).`;
-  sendActionNotice(application, maker, 'pager', text);
+  sendActionNotice(application, maker, 'pager', warning ? `${text} ${warning}` : text);
 }
 
 /**

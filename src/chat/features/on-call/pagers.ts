@@ -17,6 +17,7 @@ import { PagingCards } from '../../state/paging';
 import { isBot } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
+import { chosenAddressWarning } from '../../values/chosen-address';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import type { PersonKey } from '../../values/ids';
@@ -54,14 +55,18 @@ function hashOfAddress(service: PagerService, address: string): string {
 }
 
 /** Refuses a test page beyond the limits that keep the chat from being used to ring a stranger. */
-function refuseSetup({ state, application, person, actor }: Request, addressHash: string): Result {
+function refuseSetup({ state, application, person, actor }: Request, addressHash: string, isCall: boolean): Result {
   const setups = state.table(PagerSetups);
   const { ofOnePerDay, unanswered, unansweredOfOne, ofAllPerWeek } = PAGER_SETUPS;
-  const recent = setups.find('by', person.key).filter(({ at }) => at > application.monotonicTime - DAY_MS);
+  const own = setups.find('by', person.key);
+  const recent = own.filter(({ at }) => at > application.monotonicTime - DAY_MS);
   if (recent.length >= ofOnePerDay) return refuse('too-many-pager-setups', ofOnePerDay);
   const toAddress = setups.find('addressHash', addressHash);
   if (toAddress.length >= unanswered || toAddress.filter(({ by }) => by === person.key).length >= unansweredOfOne)
     return refuse('pager-never-answers', toAddress.length);
+  // A number with digits appended may ring the same phone, and looks like any other number. So a person's calls count together.
+  if (isCall && own.filter(({ isOpenCall }) => isOpenCall).length >= unanswered)
+    return refuse('too-many-unanswered-calls', unanswered);
   return setups.size < ofAllPerWeek / (state.actsAsAdmin(actor) ? 1 : 2)
     ? undefined
     : refuse('too-many-pager-setups-in-all');
@@ -79,7 +84,8 @@ const setPager = command(
     if (senderOf(state, service) === '') return refuse('no-pager-service', service);
     if (!addressPattern.test(address)) return refuse('bad-pager-address', addressName, title);
     const addressHash = hashOfAddress(service, address);
-    const refusal = refuseSetup(request, addressHash);
+    const isCall = service === 'webhook';
+    const refusal = refuseSetup(request, addressHash, isCall);
     if (refusal) return refusal;
 
     // A confirmed pager goes on ringing until its successor is confirmed.
@@ -89,15 +95,16 @@ const setPager = command(
     const method = addContactMethod(state, person.key, service, address);
     const origin = { method: method.number, person: person.key, service, setBy: credential.id, setAt: time };
     pagers.put({ ...origin, unconfirmedUntil: now + CONFIRM_MS, refusal: '', receipts: [] });
-    state.table(PagerSetups).put({ method: method.number, by: person.key, at: now, addressHash });
+    state.table(PagerSetups).put({ method: method.number, by: person.key, at: now, addressHash, isOpenCall: isCall });
+    const sent = `A test page is on its way to your new pager (${title}). Acknowledge it there within an hour.`;
+    const notice = [sent, chosenAddressWarning(service, address) ?? []].flat().join(' ');
     // Setting `knownTo` prevents an ordinary notification for this notice.
-    const notice = `A test page is on its way to your new pager (${title}). Acknowledge it there within an hour.`;
     tell(application, person.key, notice, NOTICE_SENDER_NICK, { knownTo: [actor.device] });
     const { room, index, position } = application.runs.at(-1) as EventRun;
     queueTestPage(state, method, { room, index, position, time });
   },
 ).publish(
-  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent. Without an address, an ntfy topic is made up; pagers says how to subscribe to it',
+  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent. Without an address, a secret ntfy topic is made up, whereas anybody who guesses a chosen one can read and acknowledge your pages; pagers says how to subscribe to it',
 );
 
 const removePager = command('remove-pager', { service: PagerService }, (request, { service }): Result => {
@@ -121,9 +128,9 @@ function acknowledgeTest(application: Application, pager: Pager, { address }: Co
   removePagers(state, person, replaced);
   const setups = state.table(PagerSetups);
   for (const one of setups.find('addressHash', hashOfAddress(service, address)))
-    setups.put({ ...one, addressHash: '' });
+    setups.put({ ...one, addressHash: '', isOpenCall: one.isOpenCall && one.method !== method });
   const maker = state.table(Credentials).get(String(pager.setBy));
-  if (maker) sendPagerNotice(application, maker, service, 'set');
+  if (maker) sendPagerNotice(application, maker, service, 'set', chosenAddressWarning(service, address));
 }
 
 // ---- Acknowledging from outside -----------------------------------------------------------------------------------

@@ -111,7 +111,7 @@ function endTest(application: Application, person: PersonKey, test: QueuedNotifi
   if (result === 'accepted') return;
   // A test page that was not sent does not count against its address.
   const setups = application.state.table(PagerSetups);
-  if (setups.has(String(id))) setups.merge({ method: id, addressHash: '' });
+  if (setups.has(String(id))) setups.merge({ method: id, addressHash: '', isOpenCall: false });
   updateContactMethod(application.state, id, (one) => ({
     ...one,
     notifications: one.notifications.filter(({ position }) => position !== test.position),

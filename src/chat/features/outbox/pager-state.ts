@@ -76,6 +76,8 @@ export const PagerSetups = table('pagerSetups', {
     at: count,
     /** A hash of the service and the address; '' once the address has acknowledged a test page, or if this one was not sent. */
     addressHash: textTo(32),
+    /** Whether it went to a phone number, and was neither acknowledged nor left unsent. */
+    isOpenCall: flag,
   }),
   key: ({ method }) => String(method),
   indexes: { by: ({ by }) => by, addressHash: ({ addressHash }) => addressHash || undefined },
