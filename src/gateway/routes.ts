@@ -44,6 +44,8 @@ export class HttpService {
       readonly sealingKey: Uint8Array;
       readonly openPageLink: OpenPageLink;
       readonly standby?: AlertWatcher;
+      /** Answers the challenge of another gateway, which must not take an impostor's word that the chat serves (ADR 104). */
+      readonly proveReadiness?: (challenge: string) => string;
       readonly singleSignOn?: typeof NO_PROVIDER | undefined;
     } & FileOptions,
     log: Logger,
@@ -54,7 +56,9 @@ export class HttpService {
     this.app = new Hono<{ Bindings: Bindings }>()
       .get('/readyz', (context) => {
         const problem = options.view.problem();
-        return context.text(`${problem || 'serving'}\n`, problem ? 503 : 200, ANY_ORIGIN);
+        const challenge = context.req.query('challenge');
+        const proof = challenge && !problem && options.proveReadiness?.(challenge);
+        return context.text(`${problem || 'serving'}${proof ? ` ${proof}` : ''}\n`, problem ? 503 : 200, ANY_ORIGIN);
       })
       .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', this.slack.routes)

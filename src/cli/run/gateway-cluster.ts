@@ -87,7 +87,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     vapid: vapidKeysOf(secret).publicKey,
     pageLinkOf: (page) => pageLinks.pathOf(page),
   });
-  const { ownUrl, ...hostSide } = hostSideOf(target, chatUrl, sealer, log);
+  const { ownUrl, proveReadiness, ...hostSide } = hostSideOf(target, chatUrl, sealer, log);
   const standby: Standby = new Standby({
     ...sending,
     ...hostSide,
@@ -144,6 +144,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
         gatewaySession,
         openPageLink,
         standby,
+        proveReadiness,
       },
       log,
     );

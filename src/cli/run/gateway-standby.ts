@@ -65,7 +65,7 @@ function waysToHosts(config: ClusterConfig): readonly (readonly [url: string, ho
 }
 
 /** Also asks at the addresses that the balancers have reported, because a gateway may have no configuration, or an outdated one. */
-async function isAnyHostReady({ config, addresses }: Target): Promise<boolean> {
+async function isAnyHostReady({ config, addresses }: Target, prove: (challenge: string) => string): Promise<boolean> {
   const { isServing } = await import('../../tools/monitor/web-probe');
   const urls = [config && addressesOf(config), addresses.reported].flatMap((one) => [
     one?.url,
@@ -76,7 +76,7 @@ async function isAnyHostReady({ config, addresses }: Target): Promise<boolean> {
     ...(config ? waysToHosts(config) : []),
   ];
   const distinct = new Map(ways.map((way) => [way.join(), way]));
-  return (await Promise.all([...distinct.values()].map((way) => isServing(...way)))).includes(true);
+  return (await Promise.all([...distinct.values()].map((way) => isServing(...way, prove)))).includes(true);
 }
 
 /** @param chatUrl returns the web app's URL, with a final slash */
@@ -86,10 +86,12 @@ export function hostSideOf(target: Target, chatUrl: () => string, sealer: Sealer
   const ownUrl = config && own && ownUrlOf(config, own);
   // Operators know a host by its name in the configuration. The only host of a chat has none there, and goes by the chat's name.
   const names = [own?.servers, own && config?.url].flatMap((address) => (address ? hostOf(address) : []));
+  const proveReadiness = (challenge: string) => sealer.derive(`ready ${challenge}`).toString('hex');
   return {
     host: names.find((name) => !isLoopbackHost(name)) ?? (own ? 'localhost' : hostname()),
     ownUrl: () => ownUrl ?? chatUrl(),
     file: fileOf(config, sealer, log),
-    isAnyHostReady: () => isAnyHostReady(target),
+    isAnyHostReady: () => isAnyHostReady(target, proveReadiness),
+    proveReadiness,
   };
 }

@@ -82,18 +82,22 @@ export class GatewayProbes {
   }
 }
 
-/** Asks `host` whether the gateway at `url` is ready. Only a gateway's own words count, because a proxy may answer 200 with any page. */
-export async function isServing(url: string, host: string): Promise<boolean> {
+/**
+ * Asks `host` whether the gateway at `url` is ready. No certificate is checked, so only a proof for this very request counts.
+ * @param prove returns what a gateway of this cluster answers to a challenge
+ */
+export async function isServing(url: string, host: string, prove: (challenge: string) => string): Promise<boolean> {
+  const challenge = randomBytes(16).toString('hex');
   const addresses = await addressesOf(host);
   if (addresses.length === 0) return false;
   return new Promise((resolve) => {
-    const sent = send(`${url}readyz`, connectingTo(addresses));
+    const sent = send(`${url}readyz?challenge=${challenge}`, connectingTo(addresses));
     sent.on('error', () => {}).on('close', () => resolve(false));
     sent.on('response', (answer) =>
       answer
         .on('error', () => {})
         .once('data', (bytes) => {
-          resolve(answer.statusCode === 200 && String(bytes) === 'serving\n');
+          resolve(answer.statusCode === 200 && String(bytes) === `serving ${prove(challenge)}\n`);
           sent.destroy();
         }),
     );

@@ -88,9 +88,14 @@ test("a page names the host as the configuration does, and links to it unless Ca
   ]);
 });
 
-test("a pod asks at the other pods' web port, a gateway without a configuration at the reported URLs, and a proxy's page is no answer", async () => {
-  let answer = 'serving\n';
-  const server = createServer((_, response) => response.end(answer)).listen(0, '127.0.0.1');
+test("a pod asks at the other pods' web port, a gateway without a configuration at the reported URLs, and only a proof for that very request is an answer", async () => {
+  const { proveReadiness } = sideIn(at('pod'));
+  let answerTo = (challenge: string) => `serving ${proveReadiness(challenge)}\n`;
+  let last = '';
+  const server = createServer(({ url = '' }, response) => {
+    last = answerTo(url.replace('/readyz?challenge=', ''));
+    response.end(last);
+  }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const { gateway } = configOf({ config: at('pod') });
@@ -102,8 +107,11 @@ test("a pod asks at the other pods' web port, a gateway without a configuration 
   const ask = () => Promise.all(targets.map((target) => sideOf(target).isAnyHostReady()));
   try {
     expect(await ask()).toEqual([true, true]);
-    answer = '<h1>Welcome</h1>';
-    expect(await ask()).toEqual([false, false]);
+    // These are a proxy's page, an impostor or a gateway of 0.5.0, and a replay.
+    for (const answer of ['<h1>Welcome</h1>', 'serving\n', last]) {
+      answerTo = () => answer;
+      expect(await ask()).toEqual([false, false]);
+    }
   } finally {
     server.close();
   }
