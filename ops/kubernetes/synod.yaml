@@ -1,6 +1,6 @@
 # Three servers, each with a balancer and a gateway. They need the Secret "synod": see docs/how-to/containers.md.
 
-# The Service of the web app and the API. Point your Ingress at it.
+# The Service of the web app and the API. ingress.yaml has the routes to it.
 apiVersion: v1
 kind: Service
 metadata:

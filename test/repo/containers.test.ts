@@ -5,16 +5,22 @@ import path from 'node:path';
 import type { Command } from 'commander';
 import type { StatefulSet } from 'kubernetes-types/apps/v1';
 import type { Container, PodSpec, Service } from 'kubernetes-types/core/v1';
+import type { Ingress } from 'kubernetes-types/networking/v1';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1';
 import ts from 'typescript';
 import { parse, parseAllDocuments } from 'yaml';
+import type { Target } from '../../src/cli/chat/target';
 import { initPods } from '../../src/cli/container/kubernetes';
 import { HOME, hostsIn, nameHost } from '../../src/cli/hosts/host-folders';
 import { commandLine } from '../../src/cli/program';
+import { hostSideOf } from '../../src/cli/run/gateway-standby';
 import { type HostFlags, homeOf, partsOf } from '../../src/cli/run/host-parts';
 import { forbiddenFor } from '../../src/config/keys/text-file';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
+import { Sealer } from '../../src/gateway/sessions/sealer';
+import { logOf } from '../../src/lib/log';
+import { thisMachine } from '../../src/lib/machine';
 
 /** How long CoreDNS, as kubeadm sets it up, may answer with a pod's former address. */
 const DNS_TTL_SECONDS = 30;
@@ -29,6 +35,7 @@ const objectsOf = (text: string) =>
 
 const manifests = read('ops/kubernetes/synod.yaml');
 const [web, peers, budget, set] = objectsOf(manifests) as [Service, Service, PodDisruptionBudget, StatefulSet];
+const [ingress, ...routed] = objectsOf(read('ops/kubernetes/ingress.yaml')) as [Ingress, ...Service[]];
 const pod = set.spec?.template.spec as PodSpec;
 const [prepare, main] = [pod.initContainers?.[0], pod.containers[0]] as [Container, Container];
 const portOf = (name: unknown) => main.ports?.find((port) => port.name === name)?.containerPort;
@@ -50,7 +57,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
  */
 function schemaErrors(objects: readonly { apiVersion: string; kind: string }[]): readonly string[] {
   const source = objects.map((object) => {
-    const group = object.apiVersion === 'v1' ? 'core/v1' : object.apiVersion;
+    const group = object.apiVersion === 'v1' ? 'core/v1' : object.apiVersion.replace('.k8s.io', '');
     return `(${JSON.stringify(object)}) satisfies import('kubernetes-types/${group}').${object.kind};`;
   });
   const file = path.join(__dirname, 'manifests.ts');
@@ -77,7 +84,7 @@ function parsed(args: readonly string[] = []): { name: string; flags: Record<str
 }
 
 test('the manifests match the schema of Kubernetes 1.30, and a misspelt field or a wrong type would be detected', () => {
-  expect(schemaErrors(objectsOf(manifests))).toEqual([]);
+  expect(schemaErrors([...objectsOf(manifests), ingress, ...routed])).toEqual([]);
   const broken = manifests.replace('readinessProbe', 'readynessProbe').replace('port: 80', 'port: "80"');
   expect(schemaErrors(objectsOf(broken))).toEqual([
     expect.stringContaining("not assignable to type 'number'"),
@@ -135,6 +142,38 @@ test("the probes and the Service use each pod's ports, and a pod is ready when i
   expect(main.livenessProbe?.httpGet).toEqual({ path: '/healthz', port: 'balancer' });
   for (const port of [main.startupProbe?.tcpSocket?.port, web.spec?.ports?.[0]?.targetPort])
     expect(portOf(port)).toBe(config.gateway?.webPort);
+});
+
+describe('without a majority, when no pod is ready,', () => {
+  /** Returns the pods to which the Ingress passes a request. The longest prefix of whole path segments wins. */
+  function podsFor(requested: string): readonly string[] {
+    const paths = ingress.spec?.rules?.[0]?.http?.paths ?? [];
+    const { backend } = paths.findLast(({ path = '' }) => path === '/' || `${requested}/`.startsWith(`${path}/`)) ?? {};
+    const { spec } = [web, ...routed].find(({ metadata }) => metadata?.name === backend?.service?.name) as Service;
+    expect(spec?.ports).toEqual(web.spec?.ports);
+    return hostsIn(config).filter((host) => {
+      const labels = {
+        ...set.spec?.template.metadata?.labels,
+        'statefulset.kubernetes.io/pod-name': host.split('.')[0],
+      };
+      const has = ([name, value]: [string, string]) => labels[name as keyof typeof labels] === value;
+      return spec?.publishNotReadyAddresses && Object.entries(spec.selector ?? {}).every(has);
+    });
+  }
+
+  test('alerts and the links in pages still reach the pods, and the web app does not', () => {
+    for (const path of ['/hooks/SECRET', '/v2/enqueue', '/ack/TOKEN']) expect(podsFor(path)).toEqual(hostsIn(config));
+    expect(podsFor('/api/rooms')).toEqual([]);
+  });
+
+  test('the link in a page that a pod has sent by itself leads to that pod', async () => {
+    const sealer = new Sealer(Buffer.alloc(32), thisMachine);
+    for (const host of hostsIn(config)) {
+      await nameHost(folder, host);
+      const { linkUrlOf } = hostSideOf({ config } as Target, () => `${config.url}/`, sealer, logOf('test'));
+      expect(podsFor(new URL(linkUrlOf('TOKEN')).pathname)).toEqual([host]);
+    }
+  });
 });
 
 test('the image and the Compose file start synod container on a named volume, and name its web port', () => {

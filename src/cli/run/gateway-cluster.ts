@@ -87,14 +87,14 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     vapid: vapidKeysOf(secret).publicKey,
     pageLinkOf: (page) => pageLinks.pathOf(page),
   });
-  const { ownUrl, proveReadiness, ...hostSide } = hostSideOf(target, chatUrl, sealer, log);
+  const { linkUrlOf, proveReadiness, ...hostSide } = hostSideOf(target, chatUrl, sealer, log);
   const standby: Standby = new Standby({
     ...sending,
     ...hostSide,
     delayMs: limits.gateway.standbyMs,
     isServing: () => upstream.problem === '',
     session: () => pushes.session,
-    urlOf: (link) => `${ownUrl()}${pageLinks.standbyPathOf(link)}`,
+    urlOf: (link) => linkUrlOf(pageLinks.standbyTokenOf(link)),
   });
   const client = config?.watchdog && new WatchdogClient(config.watchdog.url, thisMachine);
   const watchdog = client && new Watchdog({ ...sending, ping: () => client.ping(), sender: pushes });

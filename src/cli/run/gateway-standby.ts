@@ -86,10 +86,13 @@ export function hostSideOf(target: Target, chatUrl: () => string, sealer: Sealer
   const ownUrl = config && own && ownUrlOf(config, own);
   // Operators know a host by its name in the configuration. The only host of a chat has none there, and goes by the chat's name.
   const names = [own?.servers, own && config?.url].flatMap((address) => (address ? hostOf(address) : []));
+  // Under a name that several hosts share, the link names this host's balancer, so that a proxy can route it here.
+  const isShared = own && config.balancers.length > 1 && (!ownUrl || ownUrl === baseUrlOf(config.url ?? ''));
+  const linkFolder = isShared ? `ack-${own.id}` : 'ack';
   const proveReadiness = (challenge: string) => sealer.derive(`ready ${challenge}`).toString('hex');
   return {
     host: names.find((name) => !isLoopbackHost(name)) ?? (own ? 'localhost' : hostname()),
-    ownUrl: () => ownUrl ?? chatUrl(),
+    linkUrlOf: (token: string) => `${ownUrl ?? chatUrl()}${linkFolder}/${token}`,
     file: fileOf(config, sealer, log),
     isAnyHostReady: () => isAnyHostReady(target, proveReadiness),
     proveReadiness,

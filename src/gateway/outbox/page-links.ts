@@ -44,9 +44,9 @@ export class PageLinks {
     return `ack/${this.sealer.seal(PURPOSE, sealed)}`;
   }
 
-  /** Returns the path of the link in a page that a gateway sends without a majority. It ends with that outage. */
-  standbyPathOf(link: StandbyLink): string {
-    return `ack/${this.sealer.seal(STANDBY_PURPOSE, link)}`;
+  /** Returns the token of the link in a page that a gateway sends without a majority. It ends with that outage. */
+  standbyTokenOf(link: StandbyLink): string {
+    return this.sealer.seal(STANDBY_PURPOSE, link);
   }
 
   openStandby(token: string): StandbyLink | undefined {

@@ -21,6 +21,9 @@ import type { GatewaySession } from '../sessions/gateway-session';
  */
 export type OpenPageLink = (token: string) => PageLink | (() => boolean) | undefined;
 
+/** The number after `ack` is only for a proxy, which routes a link by it to the host that has sent the page. */
+const ROUTE = '/:folder{ack|ack-\\d+}/:token';
+
 /** Each POST becomes a log entry of the gateway, so the links of one page are limited to this rate. */
 const POSTS = { perSecond: 1, burst: 10 };
 const MAX_BUCKETS = 10_000;
@@ -64,7 +67,7 @@ function invalidLink(): Response {
 
 function standbyAnswer(isKnown: boolean): Response {
   if (isKnown)
-    return page(200, 'Acknowledged', '<p>This host does not repeat the page. A new alert pages you again.</p>');
+    return page(200, 'Acknowledged', '<p>This host does not repeat the page. A new alert pages you again.</p>', 'done');
   return page(409, 'Nothing to acknowledge here', '<p>The chat is back, or another host has sent this page.</p>');
 }
 
@@ -97,13 +100,13 @@ export function pageLinkRoutes(
   }
 
   return new Hono<{ Bindings: Bindings }>()
-    .get('/ack/:token', ({ req }) => {
+    .get(ROUTE, ({ req }) => {
       const link = open(req.param('token'));
       if (!link) return invalidLink();
       const { title, ask } = WORDS['isTest' in link && link.isTest ? 'test' : 'page'];
       return page(200, title, `<p>${ask} If the page is not meant for you, ignore it.</p>${button('Acknowledge')}`);
     })
-    .post('/ack/:token', ({ req, env }) =>
+    .post(ROUTE, ({ req, env }) =>
       requests.run(
         env,
         async (request) => {

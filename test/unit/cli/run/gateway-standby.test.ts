@@ -80,11 +80,11 @@ test("a page names the host as the configuration does, and links to it unless Ca
     sideIn(at('b'), { certificates: 'local' }),
     sideIn(at('pod')),
   ];
-  expect(sides.map(({ host, ownUrl }) => [host, ownUrl()])).toEqual([
-    ['a.example.org', 'https://a.example.org/'],
-    ['b', CHAT],
-    ['b', 'https://b/'],
-    ['synod-1.synod', CHAT],
+  expect(sides.map(({ host, linkUrlOf }) => [host, linkUrlOf('T')])).toEqual([
+    ['a.example.org', 'https://a.example.org/ack/T'],
+    ['b', `${CHAT}ack-2/T`],
+    ['b', 'https://b/ack/T'],
+    ['synod-1.synod', `${CHAT}ack-2/T`],
   ]);
 });
 

@@ -27,7 +27,7 @@ async function gateway(outcome: object = { type: 'ack' }) {
     createLogger('gateway', 'error', () => {}),
   );
   const routes = pageLinkRoutes(
-    (token) => linksWith(1).open(token),
+    (token) => (token === 'STANDBY' ? () => true : linksWith(1).open(token)),
     requests,
     session as unknown as GatewaySession,
     clock,
@@ -56,6 +56,12 @@ test('GET and HEAD show a button and submit nothing, and POST acknowledges exact
   const answer = await request('POST');
   expect([answer.status, answer.headers.has('set-cookie')]).toEqual([200, false]);
   expect(commands).toEqual([{ type: 'acknowledge-page', ...REFERENCE }]);
+});
+
+test.each(['ack', 'ack-2'])('a page that was sent without a majority is acknowledged below /%s', async (folder) => {
+  const { request } = await gateway();
+  expect(await (await request('GET', `${folder}/STANDBY`)).text()).toContain('<form method="post">');
+  expect(await (await request('POST', `${folder}/STANDBY`)).text()).toContain('<main class="done"><h1>Acknowledged');
 });
 
 test("a link that is cut off, older than a day, or another cluster's acknowledges nothing", async () => {
