@@ -453,8 +453,8 @@ class ServerProcess implements RunningServer {
         return { type: 'HealthReply', incidents, backups };
       }
       case 'CoverageRequest': {
-        const { gaps = [], channels = [] } = this.pagingHealth() ?? {};
-        return { type: 'CoverageReply', gaps, channels };
+        const { gaps = [], channels = [], watchdogFailures = [] } = this.pagingHealth() ?? {};
+        return { type: 'CoverageReply', gaps, channels, watchdogFailures };
       }
       case 'RescueRequest':
         this.perform(this.core.proposeRescue(request.rescue));

@@ -1,6 +1,7 @@
-/** The result of a channel's health check (ADR 102), as servers report it to `synod status`. */
+/** The health of the channels (ADR 102) and of the watchdog, as servers report it to `synod status`. */
 
-import { type Of, oneOf, record, text } from '../../lib/schema';
+import { type Of, oneOf, record, text, textTo } from '../../lib/schema';
+import { Problem } from './mail';
 import { ChannelName } from './outbox';
 
 /**
@@ -15,3 +16,7 @@ export const ChannelHealth = record({
   advice: text,
 });
 export type ChannelHealth = Of<typeof ChannelHealth>;
+
+/** Why the requests of the gateway on `host` to `watchdog.url` fail (ADR 104). */
+export const WatchdogFailure = record({ host: textTo(253), problem: Problem });
+export type WatchdogFailure = Of<typeof WatchdogFailure>;

@@ -114,7 +114,7 @@ export async function requestCoverage(config: ClusterConfig, ids: readonly numbe
   const members = await requestMembers(config, ids.slice(0, 1), transport);
   const upgraded = members.filter(({ version }) => version >= VERSION_0_6).map(({ id }) => id);
   const [reply] = await requestFrom(config, transport, upgraded, { type: 'CoverageRequest' }, 'CoverageReply');
-  return reply && { gaps: reply.gaps, channels: reply.channels };
+  return reply && { gaps: reply.gaps, channels: reply.channels, watchdogFailures: reply.watchdogFailures };
 }
 
 /**

@@ -97,7 +97,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     urlOf: (link) => linkUrlOf(pageLinks.standbyTokenOf(link)),
   });
   const client = config?.watchdog && new WatchdogClient(config.watchdog.url, thisMachine);
-  const watchdog = client && new Watchdog({ ...sending, ping: () => client.ping(), sender: pushes });
+  const watchdog =
+    client && new Watchdog({ ...sending, host: hostSide.host, ping: () => client.ping(), sender: pushes });
   const openPageLink = (token: string) => {
     const link = pageLinks.openStandby(token);
     return link ? () => standby.answer(link) : pageLinks.open(token);

@@ -87,7 +87,7 @@ export function hostSideOf(target: Target, chatUrl: () => string, sealer: Sealer
   // Operators know a host by its name in the configuration. The only host of a chat has none there, and goes by the chat's name.
   const names = [own?.servers, own && config?.url].flatMap((address) => (address ? hostOf(address) : []));
   // Under a name that several hosts share, the link names this host's balancer, so that a proxy can route it here.
-  const isShared = own && config.balancers.length > 1 && (!ownUrl || ownUrl === baseUrlOf(config.url ?? ''));
+  const isShared = config && own && config.balancers.length > 1 && (!ownUrl || ownUrl === baseUrlOf(config.url ?? ''));
   const linkFolder = isShared ? `ack-${own.id}` : 'ack';
   const proveReadiness = (challenge: string) => sealer.derive(`ready ${challenge}`).toString('hex');
   return {

@@ -50,8 +50,12 @@ export class ClusterWatch {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
     const { healthNotices, admins, status, incidents, backups } = server.figures();
     const paging = server.pagingHealth();
-    const { gaps, channels } = paging ?? {};
-    this.checks = checksOf({ ...report, incidents, backups, gaps, channels }, config, systemClock.wallMs());
+    const { gaps, channels, watchdogFailures } = paging ?? {};
+    this.checks = checksOf(
+      { ...report, incidents, backups, gaps, channels, watchdogFailures },
+      config,
+      systemClock.wallMs(),
+    );
     // Ignore the results while there is no leader: nothing can be committed, and this server may be the one that is cut
     // off.
     if (report.leader === 0) return;

@@ -4,6 +4,8 @@
  */
 
 import { MINUTE_MS } from '../../chat/values/limits';
+import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
+import { clipped } from '../../chat/values/text';
 import type { Logger } from '../../lib/log';
 import type { Cancel, Machine } from '../../lib/machine';
 import type { OutboxSender } from './sender';
@@ -14,6 +16,8 @@ const RETRY_MS = 3000;
 export interface WatchdogOptions {
   /** Requests the URL. @throws with a message that may be shown */
   readonly ping: () => Promise<void>;
+  /** The name of this gateway's host, for the health check. */
+  readonly host: string;
   readonly sender: Pick<OutboxSender, 'post'>;
   readonly machine: Pick<Machine, 'clock' | 'timers'>;
   readonly log: Logger;
@@ -21,6 +25,8 @@ export interface WatchdogOptions {
 
 export class Watchdog {
   private failures = 0;
+  /** Why the latest request has failed; '' if it has not. */
+  private pingProblem = '';
   private isClosed = false;
   private cancel: Cancel = () => {};
 
@@ -35,7 +41,7 @@ export class Watchdog {
 
   private async run(): Promise<void> {
     const { machine, log } = this.options;
-    const problem = await this.attempt().catch(({ message }: Error) => message);
+    const problem = await this.attempt();
     if (this.isClosed) return;
     if (!problem && this.failures > 1) log.info('the watchdog is requested again');
     this.failures = problem ? this.failures + 1 : 0;
@@ -45,13 +51,17 @@ export class Watchdog {
 
   /** Waits for as long as the cluster cannot commit. @returns why the watchdog has got no request; '' if it has */
   private async attempt(): Promise<string> {
-    const { ping, sender } = this.options;
-    const outcome = await sender.post({ type: 'check-paging' });
+    const { ping, sender, host } = this.options;
+    const problem = this.failures > 1 && clipped(this.pingProblem, MAX_PROBLEM_UNITS);
+    const outcome = await sender.post({ type: 'check-paging', failure: problem ? { host, problem } : undefined });
     if (!outcome) return 'the servers refuse its session';
     // The error `upgrading` also proves that the cluster commits. A server that cannot run the command yet commits a placeholder
     // for it, and reports that error afterwards (ADR 26).
     if (outcome.type === 'error' && outcome.code !== 'upgrading') return outcome.message;
-    await ping();
-    return '';
+    this.pingProblem = await ping().then(
+      () => '',
+      ({ message }: Error) => message,
+    );
+    return this.pingProblem;
   }
 }

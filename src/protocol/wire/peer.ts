@@ -5,7 +5,7 @@
 
 import { Rescue } from '../../chat/features/accounts/people';
 import { BackupHealth, BackupReport, MAX_BACKUP_SUBJECTS } from '../../chat/values/backup-report';
-import { ChannelHealth } from '../../chat/values/channel-health';
+import { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
 import { CoverageGap } from '../../chat/values/coverage';
 import { DiskEvent } from '../../chat/values/disk-events';
@@ -119,7 +119,11 @@ const HealthReply = typed('HealthReply', {
 /** Asks which webhooks' pages would not reach those on call, and which channels work. Requires protocol version 21. */
 const CoverageRequest = typed('CoverageRequest', {});
 
-const CoverageReply = typed('CoverageReply', { gaps: listOf(CoverageGap), channels: listOf(ChannelHealth) });
+const CoverageReply = typed('CoverageReply', {
+  gaps: listOf(CoverageGap),
+  channels: listOf(ChannelHealth),
+  watchdogFailures: listOf(WatchdogFailure),
+});
 
 /** A digest of the sender's chat state, sent to all servers every second. After the same rounds all of them must have the same state. */
 const StateDigest = typed('StateDigest', {

@@ -1,10 +1,11 @@
 /** Collects what the health checks and the metrics need to know about paging (ADR 100, 102). */
 import { reportedProblems } from '../../chat/features/alerts/admin-alerts';
 import { coverageGaps } from '../../chat/features/on-call/coverage';
+import { watchdogFailuresOf } from '../../chat/features/on-call/watchdog';
 import { channelHealth } from '../../chat/features/outbox/channel-health';
 import { senderOf } from '../../chat/features/outbox/senders';
 import type { ChatState } from '../../chat/state/state';
-import type { ChannelHealth } from '../../chat/values/channel-health';
+import type { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
 import { VERSION_0_6 } from '../../chat/values/cluster';
 import type { CoverageGap } from '../../chat/values/coverage';
 import type { ChannelName } from '../../chat/values/outbox';
@@ -18,6 +19,7 @@ const RESTART_MS = 60_000;
 export interface PagingHealth {
   readonly gaps: readonly CoverageGap[];
   readonly channels: readonly ChannelHealth[];
+  readonly watchdogFailures: readonly WatchdogFailure[];
   readonly outbox: OutboxFigures;
   /** The keys of Synod's own alerts that the controller knows to be urgent. */
   readonly reported: ReadonlySet<string>;
@@ -36,7 +38,8 @@ export class PagingHealthCache {
     if (!this.latest || nowMs >= this.latest.atMs + REUSE_MS) {
       const channels = channelHealth(chat).map((one) => this.allowForRestart(chat, one, nowMs));
       const ofPages = { gaps: coverageGaps(chat), reported: reportedProblems(chat), logTime };
-      this.latest = { health: { ...ofPages, channels, outbox: outboxFigures(chat, logTime) }, atMs: nowMs };
+      const ofSending = { channels, watchdogFailures: watchdogFailuresOf(chat), outbox: outboxFigures(chat, logTime) };
+      this.latest = { health: { ...ofPages, ...ofSending }, atMs: nowMs };
     }
     return this.latest.health;
   }

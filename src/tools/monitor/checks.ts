@@ -3,7 +3,7 @@
  * metrics and the admins' health notices all use this one list, so that they cannot disagree.
  */
 import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../chat/values/backup-report';
-import type { ChannelHealth } from '../../chat/values/channel-health';
+import type { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
 import type { CoverageGap } from '../../chat/values/coverage';
 import { adviceOn, DISK_EVENT_KINDS, type DiskEvent } from '../../chat/values/disk-events';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
@@ -62,6 +62,8 @@ export interface ClusterReport {
   readonly gaps?: readonly CoverageGap[] | undefined;
   /** The health of each channel for notifications. Undefined whenever `gaps` is. */
   readonly channels?: readonly ChannelHealth[] | undefined;
+  /** The gateways whose requests to the watchdog fail. Undefined whenever `gaps` is. */
+  readonly watchdogFailures?: readonly WatchdogFailure[] | undefined;
 }
 
 export interface Check extends Finding {
@@ -99,6 +101,7 @@ export function checksOf(report: ClusterReport, config: ClusterConfig, nowMs: nu
     ...ofBackups(report, config),
     ...ofPaging(report),
     ...ofChannels(report, config),
+    ...ofWatchdog(report, config),
   ];
 }
 
@@ -391,6 +394,19 @@ function ofPaging({ gaps }: ClusterReport): readonly Check[] {
     name: author === 0 ? "paging for Synod's problems" : `paging for webhook ${author}`,
     ...(isProblem ? problem : warning)(text, advice),
   }));
+}
+
+/** A failure is only a warning, because a watchdog that gets no requests raises its own alert. */
+function ofWatchdog({ watchdogFailures: failures }: ClusterReport, { watchdog }: ClusterConfig): readonly Check[] {
+  if (!failures || (!watchdog && failures.length === 0)) return [];
+  const hosts = failures.map(({ host }) => host).join(', ');
+  const verdict = failures[0]
+    ? warning(
+        `the requests to the watchdog fail on ${hosts}: ${failures[0].problem}`,
+        'check watchdog.url in cluster.json, and that those hosts reach it',
+      )
+    : ok('no gateway reports that its requests to the watchdog fail');
+  return [{ subject: 'channels', name: 'watchdog', ...verdict }];
 }
 
 /** A channel that nobody uses and no gateway offers is checked only if the configuration has it. */

@@ -1,10 +1,13 @@
 /** Tests when the servers let a gateway request the watchdog (ADR 104). */
 
+import { MINUTE_MS } from '../../../src/chat/values/limits';
 import { CHANNEL_NAMES } from '../../../src/chat/values/outbox';
-import { HOOK } from '../chat/monitor';
+import { PagingHealthCache } from '../../../src/server/reports/paging-health';
+import { HOOK, pass } from '../chat/monitor';
 import { CAROL, GATEWAY, setGroup, team } from '../chat/on-call';
 import { VAPID } from '../chat/subscribing';
 import { ALICE, BOB, code, type World } from '../chat/world';
+import { checked, report } from '../tools/monitor/reports';
 import { addPager, dueBy, offer, reportOf, sendBy } from './outbox';
 import { answerTo, fire, must, route } from './staffed';
 
@@ -73,4 +76,18 @@ test("the check fails while the admins' only channel does, because Synod could n
   const world = paging(addPager(addPager(quiet(), BOB), ALICE, 'pushover'), 'bob');
   must(world, GATEWAY, offer('pushover', 'is down'));
   expect(check(world)).toEqual(nobodyFor('_synod'));
+});
+
+test("a gateway's failing requests are a warning among the health checks, until it no longer reports them", () => {
+  const world = quiet();
+  const verdicts = () => {
+    const { watchdogFailures } = new PagingHealthCache().read(world.state, 0, 0) ?? {};
+    const checks = checked(report({ watchdogFailures }), { watchdog: { url: 'https://hc.example/secret' } });
+    return checks.filter(({ name }) => name === 'watchdog').map(({ level, text }) => `${level}: ${text}`);
+  };
+  must(world, GATEWAY, { type: 'check-paging', failure: { host: 'b.example.org', problem: 'hc.example answers 404' } });
+  pass(world, 1.5 * MINUTE_MS);
+  expect(verdicts()).toEqual([expect.stringMatching(/^warning: .*b.example.org.*hc.example answers 404/)]);
+  pass(world, 2 * MINUTE_MS);
+  expect(verdicts()).toEqual([expect.stringMatching(/^ok/)]);
 });

@@ -67,7 +67,7 @@ test('an empty server is shown as recovering if it is a member of a cluster that
 
 test.each([
   [VERSION_0_5, undefined, ['MembersRequest']],
-  [VERSION_0_6, { gaps: [], channels: [] }, ['MembersRequest', 'CoverageRequest']],
+  [VERSION_0_6, { gaps: [], channels: [], watchdogFailures: [] }, ['MembersRequest', 'CoverageRequest']],
 ])(
   'a server is asked for the gaps in the coverage only if it knows that request (version %i)',
   async (version, gaps, expected) => {
@@ -91,7 +91,7 @@ test.each([
       const isAboutMembers = request.message.type === 'MembersRequest';
       const message: PeerEnvelope['message'] = isAboutMembers
         ? { type: 'MembersReply', report }
-        : { type: 'CoverageReply', gaps: [], channels: [] };
+        : { type: 'CoverageReply', gaps: [], channels: [], watchdogFailures: [] };
       return codec.encodePeer({ ...request, from: 1, message });
     };
     const transport = { connectRequester: () => ({ sendRequest, close: () => {} }) } as unknown as Transport;

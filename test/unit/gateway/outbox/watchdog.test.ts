@@ -24,9 +24,9 @@ function gateway(outcome: AckEvent | ErrorEvent | Promise<AckEvent>, statusOf = 
     methods.push(method);
     return { status: statusOf(method), json: {}, isHtml: false };
   });
-  const post = jest.fn(async () => outcome);
+  const post = jest.fn(async (_: object) => outcome);
   const log = createLogger('', 'info', (line) => void lines.push(line));
-  const watchdog = new Watchdog({ ping: () => client.ping(), sender: { post }, machine, log });
+  const watchdog = new Watchdog({ ping: () => client.ping(), sender: { post }, host: 'a.example.org', machine, log });
   return { watchdog, post, methods, lines };
 }
 
@@ -81,4 +81,15 @@ test('a failing request is logged once, without the secret part of the URL, and 
     expect.stringMatching(/: watchdog.example answers 500\s*$/),
     expect.stringContaining('the watchdog is requested again'),
   ]);
+});
+
+test('requests that keep failing are reported to the servers for as long as they do', async () => {
+  let status = 500;
+  const { post } = gateway(ACK, () => status);
+  await pass(1.5);
+  status = 200;
+  await pass(2);
+  const failing = { type: 'check-paging', failure: { host: 'a.example.org', problem: 'watchdog.example answers 500' } };
+  const plain = { type: 'check-paging' };
+  expect(post.mock.calls.flat()).toEqual([plain, plain, failing, failing, plain]);
 });
