@@ -289,6 +289,21 @@ describe('recovering the account of an admin whose device was stolen', () => {
     );
   });
 
+  test("tells the admins which of a member's groups and webhooks to check, and nothing if the member has none", () => {
+    const team = new Team();
+    const recovering = (nick: string) => {
+      const { events } = team.does(ALICE, { type: 'recover', nick, code: code(`link of ${nick}`) });
+      return events.map(({ text }) => text).find((text) => text.includes('not undone'));
+    };
+    team.as('max', { type: 'join', room: 'ops' });
+    team.as('max', { type: 'add-webhook', nick: 'hook', room: 'ops', renew: false, code: code('hook') });
+    team.as('alice', { type: 'set-group', group: 'oncall', nicks: ['nora'] });
+    team.as('alice', { type: 'set-group-managers', group: 'oncall', nicks: ['max'] });
+    expect(recovering('max')).toMatch(/@oncall.*\/groups.*\/coverage.*hook.*\/webhook/);
+    expect(recovering('tina')).toBeUndefined();
+    expect(recovering('bob')).toMatch(/audit room.*\/groups.*\/coverage.*guests/);
+  });
+
   test('lists the affected accounts both in the preview and afterwards, and names the command that lifts their suspension', () => {
     const team = new Team();
     team.as('phone', role('max', 'admin'));

@@ -7,7 +7,7 @@
 import { counted } from '../../../lib/format';
 import { count, listOf, nameOrId, oneOf, optional, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { announceStopped } from '../../rules/bot-owners';
+import { announceStopped, ownedBy } from '../../rules/bot-owners';
 import { allowsUrgent, UrgentOptOuts } from '../../rules/escalations';
 import { listed, query } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
@@ -16,6 +16,7 @@ import { onlyAdminsMay } from '../../rules/preconditions';
 import { byId, type Credential, Credentials, isLink } from '../../state/credentials';
 import { type EditablePerson, isBot, People, type Person, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';
+import { UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { THEFT_MS } from '../../values/limits';
@@ -37,6 +38,8 @@ import { pagersOf } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
 
 const AUTHOR = withoutCommand(NOTICE_SENDER_NICK);
+/** How many groups or webhooks a notice names. */
+const MAX_NAMED = 10;
 
 /**
  * `by` is the credential of the admin who recovers the account. `since` is when the theft began, in milliseconds since
@@ -80,6 +83,27 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
   return { tree, ended: isEnabled ? tree : invitees, unknown, since, wasAdmin };
 }
 
+/** Tells the admins where to look for a thief's changes that a recovery does not undo; undefined if the victim could make none. */
+function adviceOnLastingChanges(state: ChatState, victim: Person, wasAdmin: boolean): string | undefined {
+  const changed = `What ${victim.nick}'s lost device has changed about`;
+  const ofGroups = 'who is in each group (/groups), and whom each webhook pages and whether it is snoozed (/coverage)';
+  if (wasAdmin)
+    return `${changed} webhooks, groups, roles and guests' end dates is not undone. Read the audit room. Check ${ofGroups}, and which guests and admins there are (/people).`;
+  const groups = state.table(UserGroups).find('person', victim.number);
+  const managed = groups.filter(({ managers }) => managers.includes(victim.number)).map(({ name }) => `@${name}`);
+  const webhooks = ownedBy(state, victim.key).flatMap(({ role, nick }) => (role === 'webhook' ? nick : []));
+  const checks = [
+    managed.length > 0 && `${victim.nick} manages ${someOf(managed.sort())}, so check ${ofGroups}.`,
+    webhooks.length > 0 && `Renew only those of ${someOf(webhooks)} that ${victim.nick} knows (/webhook).`,
+  ].filter(Boolean);
+  return checks.length > 0 ? `${changed} groups and webhooks is not undone. ${checks.join(' ')}` : undefined;
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
+  return names.slice(0, MAX_NAMED).join(', ') + more;
+}
+
 export function suspendSuspects(application: Application, victim: Person, recovery: Recovery): void {
   const { state } = application;
   const { tree, ended, unknown, since, wasAdmin } = suspectsOf(state, victim, recovery);
@@ -102,12 +126,8 @@ export function suspendSuspects(application: Application, victim: Person, recove
     state.updatePerson(state.editPerson(key), { role: 'member' });
     application.audit(AUTHOR, `made ${state.nickOf(key)} a member`);
   }
-  const lasting = "webhooks, groups, roles and guests' end dates";
-  if (wasAdmin)
-    tellAdmins(
-      application,
-      `What ${victim.nick}'s lost device has changed about ${lasting} is not undone. Check that in the audit room.`,
-    );
+  const advice = adviceOnLastingChanges(state, victim, wasAdmin);
+  if (advice) tellAdmins(application, advice);
   suspendInvitees(application, victim, tree, since);
   if (unknown.length === 0) return;
   const names = unknown.map(({ nick }) => nick).join(', ');
