@@ -45,12 +45,12 @@ export function trustedGroupOf(state: ChatState, author: number): UserGroup | un
 }
 
 /**
- * Like `refuseInRoom`, for alerts and heartbeats. Silencing a trusted webhook or its owner does not stop those, because a
- * moderator could otherwise end pages that only an admin or a manager may turn off.
+ * Like `refuseInRoom`, for alerts and heartbeats. Silencing a trusted webhook, or silencing or demoting its owner, does not stop
+ * those, because a moderator could otherwise end pages that only an admin or a manager may turn off.
  */
 export function refuseAlertsIn(state: ChatState, room: Room, actor: Actor): Refusal | undefined {
   const { number } = state.people.get(actor.person) as Person;
-  const isOpen = !room.options.includes('archived') && mayStartMessages(state, room, actor);
+  const isOpen = !room.options.includes('archived');
   return isOpen && trustedGroupOf(state, number) ? undefined : refuseInRoom(state, room, actor);
 }
 

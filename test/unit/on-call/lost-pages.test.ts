@@ -265,3 +265,15 @@ describe('an acknowledgement with an outdated revision', () => {
     expect(answerTo(world, BOB, outdated)).toBe('ok');
   });
 });
+
+test("a trusted webhook's alerts still page in an announcements room after its owner has stopped moderating it", () => {
+  const world = staffed();
+  must(world, DAVE, roomOption('announcements'), { type: 'set-moderator', room: 'ops', who: 'carol', on: true });
+  must(world, CAROL, { type: 'set-moderator', room: 'ops', who: 'dave', on: false });
+  expect([pages(world, fire(world, DATABASE)), coverageGaps(world.state)]).toEqual([['bob'], []]);
+  expect(answerTo(world, HOOK, { type: 'say', room: 'ops', text: 'hello', kind: 'message' })).toMatch(
+    /only moderators/,
+  );
+  must(world, ALICE, { type: 'set-bot-budget', nick: 'monitor', own: false });
+  expect(answerTo(world, HOOK, { ...alert(DATABASE), room: '' })).toMatch(/only moderators/);
+});
