@@ -74,14 +74,20 @@ interface Budgets {
 
 /** What takes note of the alerts that the cluster cannot store (gateway/standby). */
 export interface AlertWatcher {
+  readonly hasWebhooks: boolean;
   webhookWith(secretIds: readonly string[]): StandbyWebhook | undefined;
   watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean) => void;
   onRefused(): void;
 }
 
-/** The IDs under which a standby list may have a secret. The log has the hash of a token's secret, or of its key (ADR 97). */
-function secretIdsOf(secret: string): readonly string[] {
-  return [hashOfCode(secret), hashOfKey(keyText(identityOfToken(secret).signer.key))].map(lookupIdOf);
+/**
+ * Derives a token's key, and the IDs under which a standby list may have its secret. The log has the hash of a token's secret,
+ * or of its key (ADR 97).
+ */
+function deriveToken(secret: string) {
+  const identity = identityOfToken(secret);
+  const secretIds = [hashOfCode(secret), hashOfKey(keyText(identity.signer.key))].map(lookupIdOf);
+  return { secret, identity, secretIds };
 }
 
 export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | undefined {
@@ -147,13 +153,15 @@ export class Callers {
     const nowMs = () => connection.machine.clock.monotonicMs();
     if (nowMs() < (refusedUntilMs.get(secret) ?? 0)) throw new HttpError(BAD_TOKEN);
     if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway has reached its limit of API tokens in use');
-    // The standby list vouches for the secret of a paging webhook, also while the servers cannot.
-    const isListed = this.standby?.webhookWith(secretIdsOf(secret)) !== undefined;
-    if (!isListed && !throttle.mayTry(secret, address, nowMs()))
-      throw tooMany('too many unknown tokens were tried from your IP address');
+    // The standby list vouches for the secret of a paging webhook, also while the servers cannot. A throttled token's key is
+    // derived only for that, so that a stranger behind the same proxy cannot keep a monitor out.
+    const mayTry = throttle.mayTry(secret, address, nowMs());
+    const token = mayTry || this.standby?.hasWebhooks ? deriveToken(secret) : undefined;
+    const isListed = token && this.standby?.webhookWith(token.secretIds) !== undefined;
+    if (!token || !(mayTry || isListed)) throw tooMany('too many unknown tokens were tried from your IP address');
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
     const caller = new Caller(
-      secret,
+      token,
       connection,
       this.budgets,
       isListed || throttle.knows(secret),
@@ -190,9 +198,7 @@ export class Caller {
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */
   private readonly waiting = new Set<() => void>();
-  private readonly identity: ReturnType<typeof identityOfToken>;
   private readonly idle: Timer;
-  private readonly secretIds: readonly string[];
   private usedMs = 0;
 
   /**
@@ -200,15 +206,13 @@ export class Caller {
    * @param onEnd called when the caller stops taking requests
    */
   constructor(
-    private readonly secret: string,
+    private readonly token: ReturnType<typeof deriveToken>,
     readonly connection: ClusterConnection,
     private readonly budgets: Budgets,
     public isValid: boolean,
     private readonly onEnd: () => void,
     private readonly standby?: AlertWatcher,
   ) {
-    this.secretIds = secretIdsOf(secret);
-    this.identity = identityOfToken(secret);
     this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
     this.idle = new Timer(connection.machine, () => {
       const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - connection.machine.clock.monotonicMs();
@@ -226,13 +230,13 @@ export class Caller {
 
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
-    const options = { ...this.identity, device: 'HTTP', history: 0, skipsMentionChecks: true };
+    const options = { ...this.token.identity, device: 'HTTP', history: 0, skipsMentionChecks: true };
     return new ChatSession((callbacks) => new Client({ ...this.connection, ...options, ...callbacks }), hooks);
   }
 
   /** The ticket with which the gateway downloads files for this caller. */
   ticket(): string {
-    const { signer } = this.identity;
+    const { signer } = this.token.identity;
     return ticketForAllFiles(signer.key, signer.sign(ticketBytes()));
   }
 
@@ -286,7 +290,7 @@ export class Caller {
   }
 
   private inTurn<Result>(request: PendingRequest, work: () => Result | Promise<Result>): Promise<Result> {
-    return this.budgets.pacer.run(String(this.session.state.budgetOwner), this.secret, () => {
+    return this.budgets.pacer.run(String(this.session.state.budgetOwner), this.token.secret, () => {
       request.throwIfAborted();
       return work();
     });
@@ -346,7 +350,7 @@ export class Caller {
 
   /** The state that a request must wait for before it is parsed. A paging webhook's alerts are read also without a majority. */
   get stateForParsing(): 'valid' | 'writable' {
-    return this.standby?.webhookWith(this.secretIds) ? 'valid' : 'writable';
+    return this.standby?.webhookWith(this.token.secretIds) ? 'valid' : 'writable';
   }
 
   /**
@@ -355,7 +359,7 @@ export class Caller {
    * @throws HttpError
    */
   async withAlerts<Result>(request: PendingRequest, commands: readonly PlainCommand[], post: () => Promise<Result>) {
-    const webhook = this.standby?.webhookWith(this.secretIds);
+    const webhook = this.standby?.webhookWith(this.token.secretIds);
     const end =
       webhook &&
       this.standby?.watch(
@@ -385,7 +389,7 @@ export class Caller {
 
   /** Hashes request data for storing in the log. It is an HMAC keyed by the token, so readers of the log cannot guess the data. */
   hashOf(...parts: readonly (string | Uint8Array)[]): string {
-    const hash = createHmac('sha256', this.secret);
+    const hash = createHmac('sha256', this.token.secret);
     for (const part of parts) hash.update(part).update('\0');
     return hash.digest('hex').slice(0, 32);
   }

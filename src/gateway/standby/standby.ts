@@ -109,6 +109,10 @@ export class Standby {
     this.saved.isOutdated = true;
   }
 
+  get hasWebhooks(): boolean {
+    return Boolean(this.list?.webhooks.length);
+  }
+
   /** Finds the paging webhook that has a secret with one of these lookup IDs. */
   webhookWith(secretIds: readonly string[]): StandbyWebhook | undefined {
     return this.list?.webhooks.find((one) => one.secretIds.some((id) => secretIds.includes(id)));

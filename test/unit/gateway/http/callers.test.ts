@@ -1,9 +1,15 @@
 /** Tests the gateway's memory budget for pending HTTP requests. Sessions are mocked, and provide only their budget owner. */
 import type { ClientEvent } from '../../../../src/client/session/events';
-import { Caller, Callers, REQUEST_BYTES } from '../../../../src/gateway/http/callers';
+import { identityOfToken } from '../../../../src/config/keys/token';
+import { type AlertWatcher, Caller, Callers, REQUEST_BYTES } from '../../../../src/gateway/http/callers';
 import type { PendingRequest } from '../../../../src/gateway/http/requests';
 import type { ClusterConnection } from '../../../../src/gateway/sessions/cluster-connection';
 import { attempt } from '../../../../src/lib/attempt';
+
+jest.mock('../../../../src/config/keys/token', () => {
+  const actual = jest.requireActual('../../../../src/config/keys/token');
+  return { ...actual, identityOfToken: jest.fn(actual.identityOfToken) };
+});
 
 const MIB = 1024 * 1024;
 
@@ -83,4 +89,31 @@ test("requests that arrived before their token was verified cannot exceed the me
     held += caller.bytes;
   }
   expect(held).toBe(19 * MIB);
+});
+
+test.each([
+  ['once for a new token, and not at all for a throttled one', false, 0],
+  ['once for a throttled token too, if the standby list may vouch for it', true, 1],
+])('the key is derived %s', (_, hasWebhooks, ofThrottled) => {
+  const machine = { clock: { monotonicMs: () => 0 }, timers: { after: () => () => {} } };
+  const standby = { hasWebhooks, webhookWith: () => undefined } as unknown as AlertWatcher;
+  const callers = new Callers({ machine } as unknown as ClusterConnection, standby);
+  const session = { opened: new Promise(() => {}), ended: new Promise(() => {}) };
+  jest.spyOn(Caller.prototype, 'openSession').mockReturnValue(session as never);
+  const derivationsFor = (number: number) => {
+    jest.mocked(identityOfToken).mockClear();
+    const secret = number.toString(8).padStart(24, '0');
+    const caller = attempt(() =>
+      callers.get(
+        secret.replace(/\d/g, (digit) => 'abcdefgh'.charAt(Number(digit))),
+        '',
+      ),
+    );
+    return [caller !== undefined, jest.mocked(identityOfToken).mock.calls.length];
+  };
+  const counts = Array.from({ length: 300 }, (_, number) => derivationsFor(number));
+  expect([counts[0], counts.at(-1)]).toEqual([
+    [true, 1],
+    [false, ofThrottled],
+  ]);
 });
