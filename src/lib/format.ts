@@ -51,6 +51,11 @@ export function toDate(time: number | string): Date {
   return new Date(time);
 }
 
+/** Formats a time in UTC as `2027-01-05 03:02`, for a text that all readers get alike. */
+export function formatUtcMinute(time: number): string {
+  return toDate(time).toISOString().slice(0, 16).replace('T', ' ');
+}
+
 /** Parses the fragment (after `#`) of an invitation link. Parameters are separated by `/`, since `&` is special in a shell. */
 export function linkParts(fragment: string): URLSearchParams {
   return new URLSearchParams(fragment.replaceAll('/', '&'));

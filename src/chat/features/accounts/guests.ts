@@ -4,7 +4,7 @@
  * each feature's `access` lists what they may do.
  */
 
-import { toDate } from '../../../lib/format';
+import { formatUtcMinute } from '../../../lib/format';
 import { count, listOf, nameOrId, optional, text, withDefault } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { ownedBy } from '../../rules/bot-owners';
@@ -82,7 +82,7 @@ const makeGuest = adminCommand('make-guest', { who: nameOrId, until }, (request,
 }).publish("turn a member into a guest of their present rooms, or change a guest's end date; for admins");
 
 function formatEndDate(until: number): string {
-  return until === 0 ? '' : ` until ${toDate(until).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+  return until === 0 ? '' : ` until ${formatUtcMinute(until)} UTC`;
 }
 
 /** Removes the guests whose end date has passed, as an admin would. Recovering such an account gives it its rooms back. */

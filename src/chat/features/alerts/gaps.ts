@@ -3,7 +3,7 @@
  * (ADR 104). The reports of several gateways are collected for a moment, so that they become one message.
  */
 
-import { counted, formatDuration, toDate } from '../../../lib/format';
+import { counted, formatDuration, formatUtcMinute } from '../../../lib/format';
 import { count, listOf, type Of, optional, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { feature, gatewayCommand, type Now, type Result } from '../../rules/feature';
@@ -105,10 +105,6 @@ function linesOf(state: ChatState, gap: Gap, room: Room): readonly string[] {
   return [...lines, ...(gap.total > lines.length ? [`- and ${gap.total - lines.length} more`] : [])];
 }
 
-function formatTime(time: number): string {
-  return toDate(time).toISOString().slice(0, 16).replace('T', ' ');
-}
-
 /** Posts the collected reports: one message in each room of a paging webhook, and one without titles to the admins. */
 function postGap(application: Application): void {
   const { state } = application;
@@ -121,7 +117,7 @@ function postGap(application: Application): void {
   gaps.deleteAll(reports);
   gaps.put({ author: 0, from, to, hosts, refused: [], total: 0, hasMoreUnanswered: false });
 
-  const when = `from ${formatTime(from)} to ${formatTime(to).replace(formatTime(from).slice(0, 11), '')} UTC (${formatDuration(to - from)})`;
+  const when = `from ${formatUtcMinute(from)} to ${formatUtcMinute(to).replace(formatUtcMinute(from).slice(0, 11), '')} UTC (${formatDuration(to - from)})`;
   const head = `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.`;
   const paging = state
     .table(AlertGroups)

@@ -146,12 +146,9 @@ export function whyPaged(state: ChatState, { number }: Person, message: MessageI
   if (card && cards.length > 0) {
     const now = toPagingTime(state, time);
     const unansweredMs = now - escalationStart(cards, now);
-    const { levels, fallbacks, needsAdmins } = audienceOf(state, cards, unansweredMs);
-    const level = levels.find(({ recipients }) => recipients.some(({ person }) => person.number === number));
-    if (level)
-      return { role: fallbacks.includes(level) ? 'fallback' : 'member', group: level.group.name, unansweredMs };
-    if (card.mentioned?.people.includes(number)) return { role: 'named', unansweredMs };
-    return { role: isConversation(card.room) ? 'admin' : needsAdmins ? 'stand-in' : 'earlier', unansweredMs };
+    const candidates = candidatesOf(card, audienceOf(state, cards, unansweredMs));
+    const { role = 'earlier', group = 0 } = candidates.find(({ people }) => people.includes(number)) ?? {};
+    return { role, group: groupNumbered(state, group)?.name, unansweredMs };
   }
   const [row] = state.table(UrgentMessages).ofMessage(message);
   if (!row) return undefined;
