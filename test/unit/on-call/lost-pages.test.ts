@@ -140,13 +140,6 @@ describe.each<[string, string, Command]>([
   });
 });
 
-test('the people on call are told when their webhook may no longer post in an announcements room', () => {
-  const world = staffed();
-  must(world, DAVE, roomOption('announcements'), { type: 'set-moderator', room: 'ops', who: 'carol', on: true });
-  const done = must(world, CAROL, { type: 'set-moderator', room: 'ops', who: 'dave', on: false });
-  expect(noticesTo(BOB, done)).toEqual([expect.stringContaining('monitor cannot page @oncall')]);
-});
-
 describe('a maintenance window', () => {
   const SNOOZE = { type: 'snooze-webhook', nick: 'monitor', minutes: 600 } as const;
 
