@@ -148,7 +148,8 @@ export class DeliveryModel implements Observer {
   }
 
   /**
-   * Whether no design could know of a delivery: another gateway had taken over and had dealt with the page, and this one has then died.
+   * Whether the log cannot know of a delivery: another gateway had taken over and had dealt with the page, and this one has then died.
+   * Only the second dismissal ends such a page, a minute later.
    */
   private isUnknownToLog(attempt: Attempt): boolean {
     const isOvertaken = this.begun.some(

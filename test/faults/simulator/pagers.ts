@@ -6,6 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Command } from '../../../src/chat/api/commands';
+import { methodNumbered } from '../../../src/chat/features/outbox/contact-methods';
 import { Pagers as PagerRows } from '../../../src/chat/features/outbox/pager-state';
 import { ChannelOffers, senderOf } from '../../../src/chat/features/outbox/senders';
 import { VERSION_0_6 } from '../../../src/chat/values/cluster';
@@ -44,6 +45,8 @@ const RECOVERED_MS = DEADLINE_MS + 5000 + 30_000 + ON_TIME_MS;
 const CHECKED_MS = 60_000 + DEADLINE_MS;
 /** A gateway that is frozen for this long loses its channels. */
 const FROZEN_MS = 12_000;
+/** Longer than a request to a working service takes, and too short for a failover. */
+const SILENT_MS = 500;
 
 /** The private part of an `OutboxSender` that the simulator reads. */
 interface Sender {
@@ -231,6 +234,10 @@ export class Pagers {
     const freeze = () => {
       this.onPageBegun = undefined;
       this.fail(gateway, true);
+      // The gateway hears nothing just after its thaw. Otherwise the servers would make it give up its requests in time.
+      cluster.scheduler.after(FROZEN_MS - 1, () => {
+        for (const { process } of cluster.balancers) process?.pause(SILENT_MS);
+      });
     };
     if (this.isLikely(0.5)) this.onPageBegun = (attempt) => attempt.gateway === gateway.process && freeze();
     else this.freezeAtAnswer(gateway, freeze);
@@ -373,9 +380,11 @@ export class Pagers {
     await this.settle(after, RECOVERED_MS, () => isAwake() && isReady() && this.isIdle());
   }
 
-  /** Whether every gateway is connected, has no attempt in flight, and pauses no channel. */
+  /** Whether every gateway is connected, has no attempt in flight, and pauses no channel, and no pager waits for a retry. */
   private isIdle(): boolean {
     const { gateways, checks } = this.cluster;
+    const pagers = checks.chat.table(PagerRows).rows();
+    if (pagers.some(({ method }) => methodNumbered(checks.chat, method)?.method.retryAt)) return false;
     return gateways.every((gateway) => {
       const { connection, inFlight, monitors } = (this.gateways.get(gateway) as { sender: Sender }).sender;
       const isPausing = [...monitors.values()].some(({ pauseMs }) => pauseMs > 0);
