@@ -134,6 +134,9 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
       'words, "a phrase", from:USERNAME, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
     )
     .action(async (flags) => (await import('./chat/history')).history(flags));
+  userCommand(program, 'oncall', 'print who is on call, until when, and who is next')
+    .argument('[group]', 'the group (default: all that have a schedule, or that alerts page)')
+    .action(async (group, flags) => (await import('./chat/oncall')).oncall(group, flags));
   sessionCommand(program, 'lock', 'run a command while you hold a lock that the room can see')
     .usage('[options] <name> -- <command...>')
     .argument('<name>', 'the name of the lock, such as staging')

@@ -1,6 +1,6 @@
 /** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
-import { post, say, sendQuery, window } from '../client/commands/actions';
+import { post, queryRows, say, sendQuery, window } from '../client/commands/actions';
 import { isCommand, parseInput } from '../client/commands/input';
 import { EDIT_COMMAND, MESSAGE_COMMANDS } from '../client/commands/table';
 import { isInCodeBlock } from '../client/text/code';
@@ -188,6 +188,8 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return editLastMessage(state);
     case 'M-home':
       return scroll(state, Number.POSITIVE_INFINITY);
+    case 'M-c':
+      return withChat(state, run(chat, queryRows('on-call')));
     case 'M-v':
       return withChat(state, addOutsiders(chat));
     case 'C-d':

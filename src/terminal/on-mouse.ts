@@ -11,6 +11,7 @@ import type { Mouse } from './state/keys';
 import type { WindowState, WindowUpdated } from './state/state';
 import { layoutOf } from './view/layout';
 import { CODES } from './view/links';
+import { selectAt } from './view/on-call';
 import { ASCII_GLYPHS } from './view/style';
 import { scroll, withChat, withNotice } from './widgets/model-adapter';
 import { openListed, scrollFocused } from './widgets/overlay';
@@ -46,6 +47,7 @@ function onClick(state: WindowState, row: number, column: number): WindowUpdated
     return withChat(state, room ? showRoom({ ...closeThread(chat), menu: undefined }, room.key) : chat);
   }
   const { overlay } = state;
+  if (overlay?.type === 'on-call') return noEffects({ ...state, overlay: selectAt(overlay, state, layout, at) });
   if (overlay && 'at' in overlay)
     return (at > 0 && openListed(state, overlay, overlay.top + at - 1)) || noEffects(state);
   const inThread = column - (state.size.columns - layout.thread);

@@ -1,7 +1,7 @@
 /** Renders the window's state as rows of text for each pane. Pure. Untrusted text is sanitized, so all styles come from this code. */
 
 import type { MemberRow } from '../chat/features/rooms/membership';
-import { isConversation } from '../chat/values/names';
+import { fold, isConversation } from '../chat/values/names';
 import { botMark } from '../client/text/events';
 import { guestMark, namedLabel, whoOf } from '../client/text/names';
 import { plainQuotation } from '../client/text/quotation';
@@ -102,7 +102,8 @@ export function view(state: WindowState, glyphs: Glyphs): View {
 }
 
 /** Renders the top row of the window: the title of each pane, and the number of firing alerts in the current room. */
-function titleRow({ chat, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
+function titleRow({ chat, overlay, size: { columns } }: WindowState, layout: Layout, glyphs: Glyphs): string {
+  if (overlay?.type === 'on-call') return edge(['On call', overlay.page], columns, glyphs);
   const { current, thread, settings, profiles } = chat;
   const { rooms, people, conversation } = layout;
   const room = titleOf(chat, glyphs);
@@ -211,7 +212,7 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const { name, isPrivate } = room;
   const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
-  const count = `${draft}${formatCounts(room)} `;
+  const count = `${draft}${alertMark(chat, room, glyphs)}${formatCounts(room)} `;
   const signs = (isPrivate ? ` ${glyphs.private}` : '') + (room.level === 'muted' ? ` ${glyphs.muted}` : '');
   const named =
     truncate(
@@ -220,6 +221,12 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
     ) + signs;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
   return `${isCurrent ? SGR.reverse : roomStyle(room)}${truncate(label, width)}${SGR.reset}`;
+}
+
+/** The mark of a room with firing alerts. It has another sign if nobody owns some of them. */
+function alertMark({ alertRooms }: ChatModel, { name }: RoomModel, glyphs: Glyphs): string {
+  const row = alertRooms.find(({ room }) => fold(room) === fold(name));
+  return row ? ` ${row.unowned > 0 ? glyphs.red : glyphs.firing}` : '';
 }
 
 function roomStyle(room: RoomModel): string {

@@ -19,6 +19,7 @@ import { type EditedDraft, onEditedDraft, onKey, onPaste } from './on-key';
 import { onMouse } from './on-mouse';
 import { type Remembered, withoutLostRooms, withRemembered } from './remembered-rooms';
 import type { Key, Mouse } from './state/keys';
+import { onOnCallEvent } from './state/on-call';
 import { type DemoPanel, focusOf, type Size, type WindowState, type WindowUpdated } from './state/state';
 import { hasConnectionProblem } from './view/status';
 import { CLUSTER_PANE_ID, EMPTY_PANE, onClusterAnswer, queryCluster } from './widgets/cluster-pane';
@@ -100,7 +101,7 @@ export function update(before: WindowState, event: WindowEvent, time: number): W
 }
 
 const INPUTS: ReadonlySet<WindowEvent['type']> = new Set(['key', 'mouse', 'paste', 'draft-edited']);
-const LISTS = ['inbox', 'pins', 'search', 'pagers'] as const;
+const LISTS = ['inbox', 'pins', 'search', 'pagers', 'on-call'] as const;
 
 /**
  * Tells the model whether the room and the thread are covered by something else, so that their new messages stay
@@ -124,7 +125,7 @@ export function needsTick(state: WindowState): boolean {
   if (chat.reach.some(({ changedAt }) => changedAt !== undefined)) return true;
   // Ticks update how long an alert has been firing, and refresh the previews of linked messages.
   if (chat.openAlerts.length + chat.linked.length > 0) return true;
-  return hasConnectionProblem(chat) || chat.list === 'inbox' || formatTyping(chat) !== '';
+  return hasConnectionProblem(chat) || chat.list === 'inbox' || chat.list === 'on-call' || formatTyping(chat) !== '';
 }
 
 function handle(state: WindowState, event: WindowEvent): WindowUpdated {
@@ -132,6 +133,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   switch (event.type) {
     case 'client':
       return (
+        onOnCallEvent(state, event.event) ??
         onLookup(state, event.event) ??
         onListing(state, event.event) ??
         onClientEvent(updateEdits(state, event.event), event.event)

@@ -64,7 +64,9 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
     (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])],
   ],
   [PERSON_ARGUMENT, rankedNicks],
-  [/^\/(group|health-pages) +\S*$/i, groupNames],
+  [/^\/(group|health-pages|schedule) +\S*$/i, groupNames],
+  [/^\/cover +\S*$/i, (model) => [...groupNames(model), 'now', 'for', 'from', 'cancel']],
+  [/^\/(schedule|cover) /i, (model) => [...rankedNicks(model), model.nick]],
   [/^\/group +\S+ +\S*$/i, () => ['set', 'add', 'remove', 'managers', 'fallback', 'delete']],
   [/^\/keyword +\S*$/i, ({ settings }) => settings.keywords],
 ];

@@ -1,12 +1,12 @@
 /** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
 import type { Command } from '../chat/api/commands';
-import type { ArgsOf, QueryCall } from '../chat/api/queries';
+import type { ArgsOf, QueryCall, RowsOf } from '../chat/api/queries';
 import type { PictureUse } from '../chat/features/files/pictures';
 import type { Attachment } from '../chat/values/attachments';
 import type { ReplyFields } from '../chat/values/replies';
 import type { WhichRoom } from '../chat/values/room-address';
-import type { WindowCommand } from '../client/commands/actions';
+import type { ScheduleInput, WindowCommand } from '../client/commands/actions';
 import type { Client } from '../client/session/client';
 import type { MessageEvent } from '../client/session/events';
 import type { Invitation } from '../client/session/invitations';
@@ -60,6 +60,10 @@ type ViewEffect =
   | { readonly type: 'pins' }
   /** Show the user's pagers. */
   | { readonly type: 'pagers' }
+  /** Show the On call screen. */
+  | { readonly type: 'on-call' }
+  /** Pass this to `runScheduleInput`. The model does not call that itself, so that the web app can load it late. */
+  | (ScheduleInput & { readonly groups: RowsOf<'on-call'> })
   /** Show the timeline of an alert or an urgent message. */
   | { readonly type: 'timeline'; readonly of: ArgsOf<'timeline'> }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it, with any caption. */
@@ -90,6 +94,7 @@ export type Purpose =
   | { readonly type: 'preview'; readonly room: string; readonly key: number }
   | { readonly type: 'due'; readonly room: string; readonly at: number; readonly index: number }
   | { readonly type: 'review'; readonly typed: string; readonly advice: string }
+  | ScheduleInput
   | { readonly type: 'link' }
   | { readonly type: 'jump'; readonly room: string }
   | { readonly type: 'search'; readonly text: string; readonly before: number };

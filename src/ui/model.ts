@@ -48,6 +48,8 @@ export interface ChatModel {
   readonly watchedRooms?: readonly number[];
   /** The current room's cards that have firing alerts, the most severe first. */
   readonly openAlerts: readonly OpenAlert[];
+  /** The user's rooms that have firing alerts. It stays empty on a server of 0.5.0. */
+  readonly alertRooms: RowsOf<'alert-rooms'>;
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;
   /** People's names, photos and guest marks. Undefined until the session is open. */
@@ -63,7 +65,7 @@ export interface ChatModel {
   /** Whether the view currently shows something else instead of the room's messages. */
   readonly covered: boolean;
   /** Which list the view has open, if any. The model keeps that list up to date. */
-  readonly list?: 'inbox' | 'pins' | 'search' | 'pagers' | undefined;
+  readonly list?: 'inbox' | 'pins' | 'search' | 'pagers' | 'on-call' | undefined;
   readonly pagers?: readonly RowOf<'pagers'>[];
   /** When the last notification was given, milliseconds since the epoch. */
   readonly notifiedAt: number;

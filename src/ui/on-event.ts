@@ -171,6 +171,10 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
     case 'coverage':
       // The user has not asked for it, so say nothing if no webhook is affected, or if the servers are not upgraded yet.
       return noEffects(event.type === 'answer' && event.rows.length > 0 ? onAnswer(model, event) : model);
+    case 'schedule':
+      return event.type === 'answer' && event.what === 'on-call'
+        ? { model, effects: [{ ...purpose, groups: event.rows }] }
+        : noEffects(onError(model, event as ErrorEvent));
     case 'search':
       return noEffects(onFound(model, purpose, event));
   }
@@ -210,6 +214,7 @@ function forgetLogs(model: ChatModel): ChatModel {
     escalations: [],
     linked: [],
     openAlerts: [],
+    alertRooms: [],
   };
 }
 

@@ -22,7 +22,7 @@ import { onSettings } from './settings';
 const MAX_WATCHED_ROOMS = 8;
 
 /**
- * Updates the model's subscriptions: the inbox, pages, whatever is on screen, and the member lists of the most recently
+ * Updates the model's subscriptions: the inbox, pages, the rooms with alerts, whatever is on screen, and the member lists of the most recently
  * shown rooms and of the first room, which usually contains everybody.
  */
 export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientEvent): Updated {
@@ -48,6 +48,7 @@ export function subscribe(previous: ChatModel, model: ChatModel, cause?: ClientE
   const calls = [
     ...INBOX_QUERIES,
     ...ESCALATION_QUERIES,
+    queryOf('alert-rooms'),
     queryOf('paused'),
     queryOf('erasures'),
     ...watchedRooms.map((room) => queryOf('names', { room, capped: true })),
@@ -67,7 +68,7 @@ function mayShowAlerts(room: RoomModel): boolean {
 }
 
 /**
- * The queries to subscribe to for what is on screen: the room's alerts, an open list (pins, inbox, search or pagers), and a
+ * The queries to subscribe to for what is on screen: the room's alerts, an open list (such as the pins or the inbox), and a
  * preview.
  */
 function queriesOfScreen(model: ChatModel): readonly QueryCall[] {
@@ -79,6 +80,7 @@ function queriesOfScreen(model: ChatModel): readonly QueryCall[] {
     ...(mayShowAlerts(current) ? [queryOf('alert-cards', { room: idOrName(model, current.name) })] : []),
     ...(list === 'pins' && current.name !== NO_ROOM ? [queryOf('pins', { room: idOrName(model, current.name) })] : []),
     ...(list === 'pagers' ? [queryOf('pagers')] : []),
+    ...(list === 'on-call' ? [queryOf('open-alerts'), queryOf('on-call')] : []),
     ...(ids.length > 0 ? [queryOf('revisions', { ids })] : []),
   ];
 }
@@ -112,6 +114,8 @@ export function onRows(model: ChatModel, event: AnswerEvent): ChatModel {
       return requestedRoom(model, event.args.room)?.key === model.current.key
         ? { ...model, openAlerts: event.rows }
         : model;
+    case 'alert-rooms':
+      return { ...model, alertRooms: event.rows };
     case 'revisions':
       return onRevisions(model, event);
     case 'branding': {

@@ -233,6 +233,8 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
       return switchTo(model, normalizeName(model, action.room));
     case 'query':
       return queryServer(model, action.query);
+    case 'schedule':
+      return { model, effects: [queryFor(action, queryOf('on-call'))] };
     case 'help':
       return showHelp(model, action.about);
     case 'retry':
@@ -479,6 +481,7 @@ function queryServer(model: ChatModel, query: ByName<Query>): Updated {
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   if (query.type === 'query' && query.what === 'timeline')
     return { model: pick(model, undefined), effects: [{ type: 'timeline', of: query.args }] };
+  if (query.type === 'query' && query.what === 'on-call') return { model, effects: [{ type: 'on-call' }] };
   if (query.type !== 'query' || query.what !== 'pins') return { model, effects: [sendQuery(query)] };
   const room = requestedRoom(model, query.args.room);
   // Refuse for other rooms: only members receive deletions, so a deleted pinned message would stay on screen.

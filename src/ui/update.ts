@@ -104,6 +104,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
     followed: [],
     reminders: [],
     openAlerts: [],
+    alertRooms: [],
     escalations: [],
     linked: [],
     chatUrls: options.chatUrls ?? (() => []),

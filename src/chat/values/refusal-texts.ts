@@ -392,13 +392,12 @@ export const REFUSAL_TEXTS = {
     'room-gets-pages': (room: string, sender: string) =>
       `that would end the pages of ${sender}, which reports to #${room}; an admin must turn its paging off first`,
     'webhook-pages': (nick: string, name: string) =>
-      hinted(`${nick} pages @${name}; an admin must turn that off first`, `/webhook alerts ${nick} off does it`),
+      hinted(`${nick} pages @${name}; an admin must turn that off first`, `/webhook ${nick} pages nobody does it`),
     'webhook-pages-nobody': (nick: string) =>
-      hinted(`the alerts of ${nick} page nobody`, `/webhook alerts ${nick} GROUP changes that`),
+      hinted(`the alerts of ${nick} page nobody`, `/webhook ${nick} pages @GROUP changes that`),
     'webhook-is-snoozed': (nick: string) =>
       hinted(`all alerts of ${nick} are snoozed`, `/snooze ${nick} off ends that`),
-    'webhook-cannot-report': (nick: string) =>
-      hinted(`${nick} cannot report alerts now`, `/webhook alerts ${nick} says why`),
+    'webhook-cannot-report': (nick: string) => hinted(`${nick} cannot report alerts now`, `/coverage ${nick} says why`),
     'you-are-on-call': (name: string) =>
       `you are on call in @${name}, and pages would no longer reach you; have somebody take over first`,
     'group-is-fallback': (name: string, of: string) =>

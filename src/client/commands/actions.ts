@@ -22,6 +22,7 @@ export type Action =
   | { readonly type: 'switch'; readonly room: string }
   /** Send a query to the server. */
   | { readonly type: 'query'; readonly query: ByName<Query> }
+  | ScheduleInput
   /** Retry or cancel the user's posts. `which`: '' for the last one, `all`, or a number counted back from the last one. */
   | { readonly type: 'retry' | 'cancel'; readonly which: string }
   /** Show help. `about`: the name of a command, `admins` for the admin commands, or '' for all other commands. */
@@ -32,6 +33,13 @@ export type Action =
   | { readonly type: 'quit' }
   /** The input is invalid, and `message` says why. */
   | { readonly type: 'problem'; readonly message: string };
+
+/** `/schedule` or `/cover` with its arguments. `parseScheduleInput` turns it into another action, once the schedules are fetched. */
+export interface ScheduleInput {
+  readonly type: 'schedule';
+  readonly name: 'schedule' | 'cover';
+  readonly typed: string;
+}
 
 /** A command that the UI handles locally. */
 export type WindowCommand =

@@ -31,11 +31,11 @@ export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
   },
   botCommand(
     'webhook',
-    'list your webhooks; add gives an address that posts into this room; also alerts NAME [GROUP|off] [SEVERITY], test NAME, expiry NAME 8h, heartbeat NAME [5m|off]',
+    'list your webhooks; add gives an address that posts into this room; also NAME pages @GROUP|nobody [from SEVERITY], test NAME, expiry NAME 8h, heartbeat NAME [5m|off]',
   ),
   botCommand(
     'bot',
-    'list your bots; add gives the token of a new one, which starts in this room; also alerts NAME [GROUP|off] [SEVERITY], test NAME, expiry NAME 8h',
+    'list your bots; add gives the token of a new one, which starts in this room; also NAME pages @GROUP|nobody [from SEVERITY], test NAME, expiry NAME 8h',
   ),
 ];
 
@@ -45,10 +45,23 @@ export const BOTS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as con
   ),
 );
 
-function setAlertGroup(name: string, nick: string, group: string, typed: string): Action {
-  const severity = SEVERITIES.find((one) => one === (typed || 'critical'));
-  if (!severity) return needs(`${name} alerts NAME GROUP`, `one of ${SEVERITIES.join(', ')}`);
-  return post({ type: 'set-alert-group', nick, group: group === 'off' ? undefined : group, severity });
+/**
+ * Matches the arguments of `/webhook NAME pages …`. If NAME is also a verb, only `@GROUP` or `nobody` may follow, because
+ * `/webhook add pages` is about a webhook that is named "pages".
+ */
+const PAGES =
+  /^(?!add |renew |remove |test |expiry |heartbeat |take-over |budget )\S+ pages( |$)|^\S+ pages (@|nobody$)/;
+
+function setAlertGroup(name: string, nick: string, group: string | undefined, rest: readonly string[]): Action {
+  if (!group) return queryRows('alert-settings', { nick });
+  const severity = SEVERITIES.find((one) => one === (rest.join(' ').replace(/^from /, '') || 'critical'));
+  if (!severity) return needs(`${name} NAME pages @GROUP from`, `one of ${SEVERITIES.join(', ')}`);
+  return post({
+    type: 'set-alert-group',
+    nick,
+    group: /^(nobody|off)$/.test(group) ? undefined : bareNick(group),
+    severity,
+  });
 }
 
 function setHeartbeat(nick: string, typed: string): Action {
@@ -73,8 +86,11 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
     const [verb = '', who = '', more, ...rest] = typed.split(/\s+/);
     const [type, nick] = [`add-${name}`, bareNick(who)] as const;
     if (verb === '') return queryRows(`${name}s`);
+    if (PAGES.test(typed.replace(/\s+/g, ' '))) return setAlertGroup(name, bareNick(verb), more, rest);
+    // This is the form of 0.5.0, which people may have in their notes and scripts.
+    if (verb === 'alerts' && nick !== '') return setAlertGroup(name, nick, more, rest);
     if (nick !== '' && !more) {
-      if (verb === 'alerts' || verb === 'heartbeat') return queryRows('alert-settings', { nick });
+      if (verb === 'heartbeat') return queryRows('alert-settings', { nick });
       if (verb === 'expiry') return queryRows('coverage', { nick });
       if (verb === 'test') return post({ type: 'test-alert', nick });
       if (verb === 'add')
@@ -83,7 +99,6 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
       if (verb === 'remove') return post({ type: 'remove-bot', nick });
       if (verb === 'take-over') return post({ type: 'take-over-bot', nick });
     }
-    if (verb === 'alerts' && more) return setAlertGroup(name, nick, bareNick(more), rest.join(' '));
     if (verb === 'expiry' && more) return setExpiry(name, nick, more + rest.join(''));
     if (verb === 'heartbeat' && more && name === 'webhook') return setHeartbeat(nick, more + rest.join(''));
     if (verb === 'budget') {
@@ -91,8 +106,8 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
         ? post({ type: 'set-bot-budget', nick, own: more === 'own' })
         : needs(`${name} budget`, 'a NAME, and own or owner');
     }
-    const verbs = `add, renew, remove, alerts, test, expiry, ${name === 'webhook' ? 'heartbeat, ' : ''}take-over or budget`;
-    return problem(`/${name} takes ${verbs}, and a NAME`);
+    const verbs = `add, renew, remove, test, expiry, ${name === 'webhook' ? 'heartbeat, ' : ''}take-over or budget`;
+    return problem(`/${name} takes ${verbs}, and a NAME; or NAME pages @GROUP`);
   };
   return { name, usage: '[add|renew|remove NAME]', help, action };
 }

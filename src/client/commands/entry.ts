@@ -37,9 +37,10 @@ export interface MessageAction {
   readonly start?: (message: MessageEvent) => string;
   /**
    * Restricts the messages that the action applies to. With `own`, it defaults to the user's last message if none is
-   * selected. With `alert`, the message must be a firing alert. With `paged`, it is offered for any alert or urgent message.
+   * selected. With `alert`, the message must be a firing alert. With `paged`, it is offered for any alert or urgent message,
+   * and with `open` for one that can still be acknowledged.
    */
-  readonly of?: 'own' | 'alert' | 'paged';
+  readonly of?: 'own' | 'alert' | 'paged' | 'open';
 }
 
 export interface JsonForm {

@@ -1,8 +1,9 @@
-/** Slash commands for groups, urgent messages and alerts. */
+/** Slash commands for groups, schedules, urgent messages and alerts. */
 
+import { queryOf } from '../../chat/api/queries';
 import { DEFAULT_FALLBACK_MINUTES, MAX_FALLBACK_MINUTES, MAX_SNOOZE_MINUTES } from '../../chat/values/limits';
 import { parseInterval } from '../text/dates';
-import { type Action, bareNick, inRoom, needs, post, problem, queryRows, roomOnly, say } from './actions';
+import { type Action, bareNick, inRoom, needs, post, problem, queryRows, roomOnly, say, sendQuery } from './actions';
 import type { CommandEntry } from './entry';
 import { takingIndex } from './messaging';
 
@@ -10,6 +11,12 @@ const GROUP_USAGE =
   '/group NAME takes set, add, remove or managers with USERNAMES, fallback GROUP [MINUTES], fallback off, or delete';
 
 export const ON_CALL: readonly CommandEntry[] = [
+  {
+    name: 'oncall',
+    usage: '',
+    help: 'show the open alerts of all rooms, and who is on call',
+    action: () => queryRows('on-call'),
+  },
   {
     name: 'urgent',
     usage: 'TEXT',
@@ -19,6 +26,7 @@ export const ON_CALL: readonly CommandEntry[] = [
   {
     ...takingIndex('ack', (room, index) => post({ type: 'acknowledge', room, index })),
     help: 'acknowledge an urgent message or an alert; by default the selected one, or the one that pages you',
+    onMessage: { title: 'Acknowledge', key: 'y', of: 'open' },
   },
   {
     name: 'snooze',
@@ -31,7 +39,15 @@ export const ON_CALL: readonly CommandEntry[] = [
     name: 'alerts',
     usage: '',
     help: 'list the alerts that fire in this room',
-    action: (_first, _second, room) => roomOnly('alerts', room, (name) => queryRows('alert-cards', { room: name })),
+    action: (_first, _second, room) =>
+      roomOnly('alerts', room, (name) =>
+        // Servers of 0.5.0 list a room's alerts without their owners.
+        sendQuery({
+          type: 'either',
+          first: queryOf('open-alerts', { room: name }),
+          second: queryOf('alert-cards', { room: name }),
+        }),
+      ),
   },
   {
     ...takingIndex('resolve', (room, index) => post({ type: 'resolve-alert', room, index })),
@@ -88,6 +104,18 @@ export const ON_CALL: readonly CommandEntry[] = [
           .filter(Boolean)
           .map(bareNick),
       ),
+  },
+  {
+    name: 'schedule',
+    usage: 'GROUP [TEXT]',
+    help: "show a group's shifts, or set them: USERNAMES every 7d from mon 09:00 Europe/Berlin now USERNAME; off",
+    action: (group, rest) => ({ type: 'schedule', name: 'schedule', typed: `${group} ${rest}` }),
+  },
+  {
+    name: 'cover',
+    usage: '[TEXT]',
+    help: 'go on call: [GROUP] now, for USERNAME, from sat 18:00, for 6h, until mon 09:00, by USERNAME; cancel',
+    action: (typed) => ({ type: 'schedule', name: 'cover', typed }),
   },
 ];
 

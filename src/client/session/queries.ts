@@ -65,11 +65,13 @@ const PAGE_MESSAGES = 32;
 type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
-export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
+export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | EitherQuery | { readonly type: 'inbox' };
 type QuietType = 'chunk' | 'content' | 'pushes' | 'mails' | 'outbox' | 'sync' | 'export';
 export type QuietQuery = Extract<SingleQuery, { readonly type: QuietType }>;
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
+/** Sends `second` if `first` fails, as a query does that the servers of the previous release lack. */
+type EitherQuery = { readonly type: 'either'; readonly first: PlainQuery; readonly second: PlainQuery };
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
 type ThreadQuery = { readonly type: 'thread'; readonly room: WhichRoom; readonly index: number } & {
   readonly [Name in 'before' | 'after' | 'limit']?: number | undefined;
@@ -183,6 +185,10 @@ export class Queries {
 
   thread({ before = 0, after = 0, limit = MAX_THREAD_MESSAGES, ...query }: ThreadQuery, options: QueryOptions): void {
     this.sendQuery({ ...query, before, after, limit }, options);
+  }
+
+  either({ first, second }: EitherQuery, options: QueryOptions): void {
+    this.sendQuery(first, { ...options, onError: () => this.sendQuery(second, options) });
   }
 
   /** Fetches a room's pins with their messages, and emits them as an answer. Deleted messages are left out. */

@@ -374,6 +374,7 @@ export class ClientSession {
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
+    else if (query.type === 'either') this.queries.either(query, options);
     else if (query.type === 'query' && query.what === 'pins') this.queries.pins(query.args.room, options);
     else if (query.type === 'inbox') fetchInbox(this.queries, this.sidebar, this.out, options);
     else this.queries.sendQuery(query, options);

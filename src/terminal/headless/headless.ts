@@ -11,9 +11,10 @@ import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement
 import { fold, isConversation } from '../../chat/values/names';
 import { type Level, usualLevel } from '../../chat/values/notification-levels';
 import type { ByName, WhichMessage } from '../../chat/values/room-address';
-import { say } from '../../client/commands/actions';
+import { type Action, type ScheduleInput, say } from '../../client/commands/actions';
 import { isCommand } from '../../client/commands/input';
 import { diskEventsListedIn, effectOf, NO_DISK_EVENT_LISTED, reviewBefore } from '../../client/commands/people';
+import { parseScheduleInput } from '../../client/commands/schedules';
 import { withStatusEnd } from '../../client/commands/settings';
 import {
   type DisplayedMessages,
@@ -90,6 +91,12 @@ interface PendingConfirmation {
   diskEvents?: readonly string[] | undefined;
 }
 
+/** A `/schedule` or `/cover` that waits for the answer to the query `on-call`. */
+interface PendingSchedule {
+  readonly input: ScheduleInput;
+  readonly origin: Origin;
+}
+
 /** Runs the line-based client until its session ends, and returns the exit status for the process. */
 export function runHeadless(options: HeadlessOptions): Promise<number> {
   return new Headless(options).run();
@@ -114,6 +121,9 @@ class Headless {
   private hasHintedAtCommands = false;
   private hasFetchedConversations = false;
   private confirming: PendingConfirmation | undefined;
+  private scheduling: PendingSchedule | undefined;
+  /** The lines that wait for `scheduling`, because one of them may use the group that it creates. */
+  private heldLines: { readonly text: string; readonly line: number }[] = [];
   /** The notification level of each room, by case-folded room name. */
   private levels: ReadonlyMap<string, Level> = new Map();
   private settings: OwnSettings = DEFAULT_SETTINGS;
@@ -180,9 +190,20 @@ class Headless {
   private onLine(text: string, line: number): void {
     this.inputMs = this.options.machine.clock.monotonicMs();
     this.markPrintedRead();
-    if (this.leaving || text.trim() === '') return;
+    if (!this.leaving && text.trim() !== '') this.runLine(text, line);
+  }
+
+  private runLine(text: string, line: number): void {
+    if (this.scheduling) {
+      if (this.heldLines.push({ text, line }) >= MAX_UNCONFIRMED) this.options.input.pause();
+      return;
+    }
     const { action, id } = this.read(text, line);
-    const origin = { id, line };
+    this.runAction(action, text, { id, line });
+  }
+
+  private runAction(action: Action, text: string, origin: Origin): void {
+    const { line } = origin;
     const review = this.options.input.isTTY && this.confirming?.typed !== text ? reviewBefore(action) : undefined;
     if (review) {
       this.confirming = { typed: text, room: this.room, line, hasWarned: true };
@@ -212,7 +233,13 @@ class Headless {
         this.room = action.room;
         return this.output.write(this.options.format.switched(action.room));
       case 'query':
+        // Typed `/oncall` also lists the open alerts, as the On call screen does.
+        if (text.startsWith('/') && action.query.type === 'query' && action.query.what === 'on-call')
+          this.client.sendQuery(queryOf('open-alerts'), origin);
         return this.client.sendQuery(action.query, origin);
+      case 'schedule':
+        this.scheduling = { input: action, origin };
+        return this.client.sendQuery(queryOf('on-call'), { ...origin, purpose: action });
       case 'help':
         return this.output.write(this.options.format.help(action.about));
       case 'invite':
@@ -220,6 +247,7 @@ class Headless {
           this.client.sendQuery(query, origin);
         return this.client.invite(action.invitation, origin);
       case 'quit':
+        this.heldLines = [];
         return this.leave();
       case 'retry': // The parsers of --plain and --json never return these actions.
       case 'cancel':
@@ -288,6 +316,25 @@ class Headless {
     });
   }
 
+  /** Runs `/schedule` or `/cover` with the schedules that were fetched for it, and then the lines that have waited. */
+  private onSchedules({ input, origin }: PendingSchedule, event: ClientEvent): void {
+    this.scheduling = undefined;
+    if (event.type === 'error') this.onError(errorEvent(event.code, event.message, origin));
+    if (event.type === 'answer' && event.what === 'on-call') {
+      const { person } = this.client.state;
+      const now = this.options.machine.clock.wallMs();
+      const action = parseScheduleInput(input, { groups: event.rows, now, person, timeZone: this.settings.timeZone });
+      this.runAction(action, '', origin);
+      if (action.type === 'command' && action.command.type === 'set-schedule')
+        this.client.sendQuery(queryOf('shifts', { group: action.command.group }), origin);
+    }
+    while (!this.scheduling && this.heldLines[0]) {
+      const { text, line } = this.heldLines[0];
+      this.heldLines.shift();
+      this.runLine(text, line);
+    }
+  }
+
   private acknowledgeListed({ id, line }: Origin): void {
     const { diskEvents = [] } = this.confirming ?? {};
     this.confirming = undefined;
@@ -317,9 +364,11 @@ class Headless {
     if (event.type === 'ended') return this.finishWith(event.status);
     // Each confirmed command restarts the timeout for the remaining ones.
     if (event.type === 'ack') this.timeoutTimer?.refresh();
-    if (event.type === 'error') this.onError(event);
+    if (this.scheduling && 'purpose' in event && event.purpose === this.scheduling.input)
+      this.onSchedules(this.scheduling, event);
+    else if (event.type === 'error') this.onError(event);
     else this.print(event);
-    if (this.options.input.isPaused() && this.client.state.unconfirmed < MAX_UNCONFIRMED / 2)
+    if (this.options.input.isPaused() && this.client.state.unconfirmed + this.heldLines.length < MAX_UNCONFIRMED / 2)
       this.options.input.resume();
     this.maybeClose();
   }

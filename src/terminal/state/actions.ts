@@ -1,8 +1,10 @@
 /** The actions that the quick switcher (Ctrl-K) lists, so that users need not know their keys or commands. Pure. */
 
 import { usualLevel } from '../../chat/values/notification-levels';
-import { type Action, post, sendQuery } from '../../client/commands/actions';
-import { MESSAGE_COMMANDS } from '../../client/commands/table';
+import { isOpen } from '../../chat/values/urgency';
+import { type Action, post, queryRows, sendQuery } from '../../client/commands/actions';
+import { MESSAGE_COMMANDS, type MessageCommand } from '../../client/commands/table';
+import type { MessageEvent } from '../../client/session/events';
 import { linkTo, withLink } from '../../client/text/history-location';
 import { isFiring } from '../../ui/cards';
 import { setDraft } from '../../ui/drafts';
@@ -26,16 +28,26 @@ export interface Choice {
   readonly forwards?: string;
 }
 
+/** The commands that apply to a message. It is undefined if it is not loaded. */
+export function commandsFor(message: MessageEvent | undefined): readonly MessageCommand[] {
+  const { alert, urgency } = message ?? {};
+  const applies = { own: true, alert: message && isFiring(message), paged: alert ?? urgency, open: isOpen(urgency) };
+  return MESSAGE_COMMANDS.filter(({ of }) => !of || applies[of]);
+}
+
+export function shortcutOf({ key }: MessageCommand): string {
+  return `Alt-${key.toUpperCase()}`;
+}
+
 /** Returns the actions that apply to the selected message, or an empty list if no message is selected. */
 export function messageActions({ thread, current, nick }: ChatModel): readonly Choice[] {
   const room = thread ?? current;
   if (room.highlighted === undefined) return [];
   const selected = messageAt(room, room.highlighted);
-  const applies = { own: true, alert: selected && isFiring(selected), paged: selected?.alert ?? selected?.urgency };
-  const commands = MESSAGE_COMMANDS.filter(({ of }) => !of || applies[of]).map(
+  const commands = commandsFor(selected).map(
     (command): Choice => ({
       label: command.title,
-      note: `Alt-${command.key.toUpperCase()}`,
+      note: shortcutOf(command),
       act: (chat) => inThread(chat, (focused) => beginCommand(focused, command)),
     }),
   );
@@ -63,6 +75,7 @@ export function generalActions(chat: ChatModel): readonly Choice[] {
   const isListedFirst = isFavourite(chat, chat.current);
   return [
     choiceToRun('Inbox', sendQuery({ type: 'inbox' }), 'F4'),
+    choiceToRun('On call', queryRows('on-call'), 'Alt-C'),
     { label: 'Jump to first unread', note: 'Alt-N', act: (now) => goToFirstUnread(closeThread(now)) },
     { label: 'Jump to latest', note: 'Alt-End', act: (now) => jumpToLatest(closeThread(now)) },
     { label: 'Mark all read', note: '', act: markEverythingRead },

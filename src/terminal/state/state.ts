@@ -1,5 +1,6 @@
 /** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
 
+import type { OnCallRow, OpenAlertRow } from '../../chat/values/schedules';
 import type { AnswerEvent, ClusterEvent, MessageEvent } from '../../client/session/events';
 import type { codeParts } from '../../client/text/syntax';
 import { setDraft } from '../../ui/drafts';
@@ -83,7 +84,10 @@ export interface DemoPanel {
 
 /** The effects that `window.ts` performs: the chat model's effects that need I/O, plus terminal-specific ones. */
 export type WindowEffect =
-  | Exclude<Effect, { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' | 'pagers' | 'timeline' }>
+  | Exclude<
+      Effect,
+      { readonly type: 'edit' | 'help' | 'reveal' | 'found' | 'pins' | 'pagers' | 'timeline' | 'on-call' | 'schedule' }
+    >
   /** Quit at once, without waiting for pending posts. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */
@@ -148,7 +152,21 @@ export type Overlay =
   | { readonly type: 'pagers'; readonly top: number }
   /** A list overlay: the inbox, search results or pinned messages. `at` is the index of the selected item. */
   | { readonly type: 'inbox' | 'search' | 'pins'; readonly top: number; readonly at: number }
+  | OnCallScreen
   | Switcher;
+
+export interface OnCallScreen {
+  readonly type: 'on-call';
+  readonly top: number;
+  readonly page: 'alerts' | 'schedules';
+  /** The subscribed rows; undefined until they have arrived. */
+  readonly alerts?: readonly OpenAlertRow[];
+  readonly groups?: readonly OnCallRow[];
+  /** The index of the selected alert. */
+  readonly selected: number;
+  /** The open question about an alert. It keeps the row that the user saw, so that the answer covers nothing newer. */
+  readonly question?: { readonly type: 'snooze' | 'resolve'; readonly alert: OpenAlertRow } | undefined;
+}
 
 export interface Switcher {
   readonly type: 'switcher';

@@ -5,6 +5,7 @@
 
 import type { AlertStatus } from '../../chat/values/alerts';
 import type { Card, CardColor } from '../../chat/values/cards';
+import { isOpen } from '../../chat/values/urgency';
 import { folded } from '../../client/text/folding';
 import { hostOf, isLinkTarget } from '../../client/text/links';
 import { mentionText, urgencyText } from '../../client/text/names';
@@ -18,10 +19,8 @@ import { CODES, hyperlink } from './links';
 import { type Frame, messageRows, withStyles } from './message-rows';
 import { BADGES, type Glyphs, PALETTES, SGR } from './style';
 
-/**
- * The maximum number of rows of a collapsed message with cards, and of a collapsed alert. The line on who is being paged is extra.
- */
-const FOLDED_ROWS = { cards: 10, alert: 3 };
+/** The maximum number of rows of a collapsed message with cards, and of a collapsed alert without and with its owner. */
+const FOLDED_ROWS = { cards: 10, alert: 3, paged: 4 };
 const GAP = '   ';
 const NOTE_GAP = ` ${SGR.dim}·${SGR.reset} `;
 /** The mark at the end of a folded alert's last row, which shows that more rows are hidden. */
@@ -80,7 +79,7 @@ export function alertRows(
   pane: Omit<Sheet, 'message'> & { readonly now: number; readonly openAlerts: readonly OpenAlert[] },
   { mark, isUnfolded }: { readonly mark: string; readonly isUnfolded: boolean },
 ): Part {
-  const { glyphs, now, profiles } = pane;
+  const { glyphs, now } = pane;
   const [card = {}] = message.cards ?? [];
   const row = pane.openAlerts.find(({ index }) => index === message.index);
   const { color, word, notes } = alertView(alert, row, now);
@@ -108,12 +107,26 @@ export function alertRows(
     ...packed(listedParts(alert, narrower), narrower.width),
     ...detailRows(card, narrower),
   ];
-  const shown = isUnfolded ? details : details.slice(0, Math.max(1, FOLDED_ROWS.alert - 1 - rest.length));
+  const free = FOLDED_ROWS.paged - 1 - rest.length;
+  const owner = ownerRows(message, sheet, now, isUnfolded ? Number.POSITIVE_INFINITY : Math.max(1, free));
+  const maxDetails = Math.min(Math.max(1, FOLDED_ROWS.alert - 1 - rest.length), Math.max(0, free - owner.length));
+  const shown = isUnfolded ? details : details.slice(0, maxDetails);
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
-  const urgency = plain(urgencyText(profiles, message, now), sheet, urgencyStyle(message));
   const bar = ` ${barOf(color, sheet)} `;
-  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...urgency];
+  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...owner];
   return [mark + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
+}
+
+/** Renders who owns an alert or is paged for it, in at most `max` rows. The command that responds to it is never cut off. */
+function ownerRows(message: DisplayedMessage & { readonly index?: number }, sheet: Sheet, now: number, max: number): Part {
+  const text = printableLine(urgencyText(sheet.profiles, message, now));
+  if (text === '') return [];
+  const action = message.alert?.state === 'firing' ? ` · /${isOpen(message.urgency) ? 'ack' : 'resolve'} #${message.index}` : '';
+  const rows = wrap(text, sheet.width, '');
+  const kept = rows.slice(0, max - 1);
+  const last = rows.length < max ? undefined : truncate(rows.slice(max - 1).join(' '), Math.max(1, sheet.width - action.length));
+  const all = last === undefined ? wrap(text + action, sheet.width, '') : [...kept, truncate(last + action, sheet.width)];
+  return all.map((row) => styled(row, urgencyStyle(message)));
 }
 
 /** The style for an urgent message's status: bold red until somebody acknowledges it or its alert is resolved. */

@@ -10,7 +10,9 @@ import { QUERY_COMMANDS } from '../../client/commands/queries';
 import { ROOM_OPTIONS } from '../../client/commands/room-options';
 import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../client/commands/table';
 import { memoizeLast } from '../../lib/memoize';
+import { shortcutOf } from '../state/actions';
 import { wrap } from '../state/cells';
+import { ON_CALL_KEYS } from '../state/on-call';
 import type { HelpPage } from '../state/state';
 import { SGR } from './style';
 
@@ -45,6 +47,7 @@ const COMMON_TASKS: Sections = {
     ['Alt-E, Alt-X', 'edit, delete the selected message or your last one'],
     ['/open, /save', 'open the last link or file; download the file'],
     ['/urgent, Ctrl-O', 'page those whom you mention; acknowledge a page'],
+    ['Alt-C', 'show the open alerts of all rooms, and who is on call'],
     ['/mute, /pause 2h', 'mute this room; pause all notifications'],
     ['F2, F3', 'show the servers; show plain text, for copying'],
     ['/help COMMAND', 'explain a command; typing / suggests them'],
@@ -59,12 +62,16 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   'Devices, bots and locks': [DEVICES, ...BOTS_AND_LOCKS],
 };
 
+/** The message to which a shortcut applies if none is selected, where that is not the last one. */
+const DEFAULT_TARGETS: Readonly<Record<string, string>> = { own: 'your last one', open: 'the one that pages you' };
+
 export const KEYS: Sections = {
   'Keys: panes': [
     ['F1', 'the common tasks; pressed again, all commands and keys'],
     ['F2', 'the state of your connection and of the servers'],
     ['F3', 'plain view of the messages, to select and copy text'],
     ['F4', 'your inbox: mentions, unread threads and direct messages'],
+    ['Alt-C', 'the On call screen: open alerts, and who is on call'],
     ['Ctrl-X', 'the next key acts as with Alt; 1 to 9 as F1 to F9, 0 as F12'],
     ['mouse', 'scroll, open a room or link; Shift selects text'],
   ],
@@ -73,9 +80,9 @@ export const KEYS: Sections = {
     ['Alt-Home Alt-End', 'jump to the first loaded message; to the latest'],
     ['Shift-Up Shift-Down', 'select a message (also with Ctrl); Esc deselects'],
     ...MESSAGE_COMMANDS.map(
-      ({ key, title, of }): HelpRow => [
-        `Alt-${key.toUpperCase()}`,
-        `${title.toLowerCase()}: the selected message, or ${of === 'own' ? 'your' : 'the'} last one`,
+      (command): HelpRow => [
+        shortcutOf(command),
+        `${command.title.toLowerCase()}: the selected message, or ${DEFAULT_TARGETS[command.of ?? ''] ?? 'the last one'}`,
       ],
     ),
     ['Enter', 'on an empty line: open the selected thread, or load a gap'],
@@ -87,6 +94,7 @@ export const KEYS: Sections = {
     ['Alt-I', 'follow or unfollow'],
     ['Esc', 'close the thread; its draft is kept'],
   ],
+  'Keys: on the On call screen': ON_CALL_KEYS.map(({ key, help }) => [key, help]),
   'Keys: rooms': [
     ['Ctrl-K Alt-K', 'find a room, a person or an action; in a draft only Alt-K'],
     ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous'],

@@ -8,6 +8,7 @@ import { threadAsCurrent } from '../../ui/thread';
 import { cellsOf, padTo, printableLine, truncate } from '../state/cells';
 import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../state/draft';
 import { editorWith } from '../state/editor';
+import { questionOf } from '../state/on-call';
 import { editOf, editorOf, type Size, type WindowState } from '../state/state';
 import { noticeRows } from './notice-rows';
 import { type Glyphs, moreMark, SGR } from './style';
@@ -63,10 +64,14 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
 }
 
 /** Renders the highlighted row that stays above the input for as long as an urgent message is paging the user. */
-function escalationRows({ chat, size }: WindowState): readonly string[] {
+function escalationRows({ chat, size, overlay }: WindowState): readonly string[] {
   const escalation = currentEscalation(chat);
   if (!escalation) return [];
-  const { length } = chat.escalations.filter(({ state }) => state === 'waiting');
+  const waiting = chat.escalations.filter(({ state }) => state === 'waiting');
+  const { length } = waiting;
+  // The On call screen lists the alerts itself, and two calls to action would compete.
+  const isListed = overlay?.type === 'on-call' && overlay.alerts?.some(({ pagesMe }) => pagesMe);
+  if (isListed && waiting.every(({ message }) => message?.alert)) return [];
   const key = size.columns < WIDE_BANNER_COLUMNS ? ' Ctrl-O' : ' | Ctrl-O acknowledges';
   const text = printableLine(` URGENT${length > 1 ? ` (1 of ${length})` : ''} ${formatEscalation(chat, escalation)}`);
   return [SGR.loud + truncate(padTo(text, Math.max(0, size.columns - key.length)) + key, size.columns) + SGR.reset];
@@ -86,6 +91,7 @@ function promptTexts(state: WindowState): readonly string[] {
   const { overlay, chat } = state;
   if (state.isPrefixed)
     return [' Ctrl-X: a key acts as with Alt, 1 to 9 as F1 to F9 | Ctrl-E: editor | Esc', ' Ctrl-X'];
+  if (overlay?.type === 'on-call') return overlay.question ? [questionOf(overlay.question)] : [];
   if (overlay?.type === 'switcher' && overlay.listing) return [' Type to filter the list'];
   if (overlay?.type === 'switcher' && overlay.forwarded) return [' Type a few letters of a room or a person'];
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];

@@ -3,10 +3,9 @@
 import { missingText } from '../../client/text/events';
 import { counted } from '../../lib/format';
 import { countsOf, formatTyping, formatUnread } from '../../ui/attention';
-import { isFiring } from '../../ui/cards';
 import { inboxCount } from '../../ui/inbox';
 import type { List } from '../../ui/list';
-import { isLoggedEntry, messageAt, messagesBefore } from '../../ui/messages';
+import { isLoggedEntry, messagesBefore } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
 import type { RoomEntry, RoomModel } from '../../ui/room-model';
 import { roomsOf } from '../../ui/rooms';
@@ -14,6 +13,7 @@ import { hasUnread } from '../../ui/unread';
 import { formatUpload } from '../../ui/uploads';
 import { cellsOf, padTo, printableLine, truncate } from '../state/cells';
 import { editOf, type WindowState } from '../state/state';
+import { selectionKeys } from './selection-keys';
 import { SGR, statusStyle, themeOf } from './style';
 
 const HINT = 'F1 help';
@@ -80,6 +80,8 @@ export function statusRow(state: WindowState, where: string, hasBanner: boolean)
   if (quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
   if (!hasBanner && hasConnectionProblem(chat))
     return row(troubleStyle(chat), ` ${troubleText(state, posts)} | ${where}`);
+  const keys = selectionKeys(state, columns - cellsOf(after) - 1);
+  if (keys !== '') return row(statusStyle(themeOf(state)), ` ${keys}${after}`);
   const completeness = completenessOf(chat);
   const line = ` ${where}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
   const shown = cellsOf(line) > columns ? ` ${where}${after}` : line;
@@ -104,12 +106,10 @@ export function unconfirmedIn(chat: ChatModel): number {
 
 /** The key hints for the status line that apply at the moment, the most useful first. */
 function hintsFor(chat: ChatModel, isEditing: boolean): readonly string[] {
-  const { highlighted, draft, scrolled } = chat.current;
+  const { draft, scrolled } = chat.current;
   if (chat.covered || chat.thread) return [];
-  const selected = draft === '' ? messageAt(chat.current, highlighted) : undefined;
   return [
-    selected?.alert !== undefined && `Alt-M details | ${isFiring(selected) ? 'Alt-G resolves' : 'Enter opens thread'}`,
-    highlighted !== undefined && draft === '' && 'Enter opens thread | Ctrl-K more',
+    chat.alertRooms.some(({ unowned }) => unowned > 0) && `Alt-C open alerts | ${HINT}`,
     hasUnread(chat.current) &&
       !scrolled &&
       chat.focused &&

@@ -65,6 +65,11 @@ export const UNICODE_GLYPHS = {
   red: '✗',
   yellow: '⚠',
   green: '✓',
+  /** Marks a room whose firing alerts need no response. One with unowned alerts is marked with `red`. */
+  firing: '○',
+  /** In a timeline of shifts: a handover, and the fill of the user's own shifts. */
+  handover: '│',
+  ownShift: '█',
   /** The suffixes of a private and a muted room's name. */
   private: '◆',
   muted: '⊘',
@@ -109,6 +114,9 @@ export const ASCII_GLYPHS: Glyphs = {
   red: 'x',
   yellow: '!',
   green: '+',
+  firing: 'o',
+  handover: '|',
+  ownShift: '#',
   private: '(p)',
   muted: '(m)',
   favourite: '+',

@@ -10,8 +10,10 @@ import { AT_END, type VisibleMessages } from '../../ui/read-markers';
 import type { RoomEntry } from '../../ui/room-model';
 import { changeRoom, notice } from '../../ui/rooms';
 import { pick } from '../../ui/run-command';
+import { runScheduleInput } from '../../ui/schedule-input';
 import { closeThread, inThread } from '../../ui/thread';
 import { editorWith } from '../state/editor';
+import { openOnCall } from '../state/on-call';
 import {
   draftEditorOf,
   editOf,
@@ -39,7 +41,12 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
     else if (effect.type === 'pins') state = { ...state, overlay: { type: 'pins', at: 0, top: 0 } };
     else if (effect.type === 'pagers') state = { ...state, overlay: { type: 'pagers', top: 0 } };
     else if (effect.type === 'timeline') effects.push(sendQuery(queryOf('timeline', effect.of)));
-    else effects.push(effect);
+    else if (effect.type === 'on-call' || effect.type === 'schedule') {
+      const done =
+        effect.type === 'on-call' ? openOnCall(state) : withChat(state, runScheduleInput(state.chat, effect));
+      state = done.model;
+      effects.push(...done.effects);
+    } else effects.push(effect);
   }
   return { model: state, effects };
 }

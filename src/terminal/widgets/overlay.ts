@@ -1,4 +1,4 @@
-/** Rendering and key handling for the panes that cover the messages: help, inbox, pins, search results, pagers and switcher. Pure. */
+/** Rendering and key handling for the panes that cover the messages: help, inbox, pins, search results, pagers, On call and switcher. Pure. */
 
 import { isCommand } from '../../client/commands/input';
 import type { InboxItem } from '../../client/session/events';
@@ -15,13 +15,26 @@ import { continueSearch, foundItems } from '../../ui/search';
 import { closeThread } from '../../ui/thread';
 import { cellsOf, padTo, printableLine, truncate, wrap } from '../state/cells';
 import { chordOf, type Key } from '../state/keys';
-import { editOf, focusOf, type Overlay, type Switcher, type WindowState, type WindowUpdated } from '../state/state';
+import {
+  editOf,
+  focusOf,
+  type OnCallScreen,
+  type Overlay,
+  type Switcher,
+  type WindowState,
+  type WindowUpdated,
+} from '../state/state';
 import { HELP_TITLES, helpRows } from '../view/help';
 import { type Layout, layoutOf, pageOf } from '../view/layout';
+import { onCallRows, scrollOnCall } from '../view/on-call';
 import { pagerRows } from '../view/pagers';
 import { type Glyphs, SGR, statusStyle, themeOf, UNICODE_GLYPHS } from '../view/style';
 import { inFocus, scroll, withChat } from './model-adapter';
+import { onOnCallKey } from './on-call';
 import { onSwitcherKey, switcherChoices } from './switcher';
+
+/** The overlays that consist of a heading and one list of rows. */
+type PlainOverlay = Exclude<Overlay, OnCallScreen>;
 
 /** The indent for the continuation rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);
@@ -46,6 +59,7 @@ const KEEPING_KEYS = new Set(['l', 'z']);
 
 /** Handles the keys that close, scroll or select in an overlay. @returns undefined for all other keys */
 export function onOverlayKey(state: WindowState, overlay: Overlay, key: Key): WindowUpdated | undefined {
+  if (overlay.type === 'on-call') return onOnCallKey(state, overlay, key) ?? onNavigationKey(state, overlay, key);
   if (overlay.type !== 'switcher' || (key.ctrl && KEEPING_KEYS.has(key.name ?? '')))
     return onNavigationKey(state, overlay, key);
   const by = { 'C-n': 1, 'C-p': -1, tab: key.shift ? -1 : 1 }[chordOf(key)];
@@ -116,6 +130,7 @@ export function scrollFocused(state: WindowState, rows: number): WindowUpdated {
  */
 function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
+  if (overlay.type === 'on-call') return noEffects({ ...state, overlay: scrollOnCall(overlay, state, layout, by) });
   if ('at' in overlay) {
     const { chat } = state;
     const last = (overlay.type === 'switcher' ? switcherChoices(chat, overlay) : ITEMS[overlay.type](chat)).length - 1;
@@ -139,6 +154,7 @@ export function uncover(before: WindowState, state: WindowState, { name = '', ct
 
 /** The heading of the overlay, and its visible rows. */
 export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
+  if (overlay.type === 'on-call') return onCallRows(overlay, state, layout, glyphs);
   const rows = rowsOf(overlay, state, layout, glyphs);
   // The pane may have been resized since it was scrolled.
   const top = topOf(overlay.top, rows, layout);
@@ -156,14 +172,14 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
   return Math.max(0, Math.min(wanted, last));
 }
 
-function titleOf(overlay: Overlay): string {
+function titleOf(overlay: PlainOverlay): string {
   if (overlay.type === 'switcher' && overlay.listing) return printableLine(overlay.listing.title);
   if (overlay.type === 'switcher' && overlay.forwarded) return 'Forward to';
   return overlay.type === 'help' ? HELP_TITLES[overlay.page] : TITLES[overlay.type];
 }
 
 function rowsOf(
-  overlay: Overlay,
+  overlay: PlainOverlay,
   state: WindowState,
   { conversation: width }: Layout,
   glyphs: Glyphs = UNICODE_GLYPHS,

@@ -5,16 +5,18 @@ import { simplify } from '../../chat/values/display-names';
 import { MAX_NAME_UNITS } from '../../chat/values/limits';
 import { fold, isConversation, nicksIn, roomLabel } from '../../chat/values/names';
 import { nameIn } from '../../chat/values/room-address';
+import type { OpenAlertRow } from '../../chat/values/schedules';
 import { queryRows } from '../../client/commands/actions';
 import type { AnswerEvent, ClientEvent } from '../../client/session/events';
 import { answerLines, botMark } from '../../client/text/events';
 import { fuzzyFilter } from '../../client/text/fuzzy';
 import { searchNames } from '../../client/text/names';
+import { formatAlertState } from '../../client/text/on-call';
 import { counted, formatDuration } from '../../lib/format';
 import { countsOf } from '../../ui/attention';
 import { joinableNames } from '../../ui/completion';
 import { andThen, noEffects, sendQuery } from '../../ui/effects';
-import { goToPlace } from '../../ui/goto';
+import { goToMessage, goToPlace } from '../../ui/goto';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
 import { findRoom, NO_ROOM, notice, requestedRoom, roomsOf } from '../../ui/rooms';
@@ -162,6 +164,14 @@ function placeChoice(chat: ChatModel, name: string, displayName: string): Choice
 
 const noteOf = (...parts: readonly unknown[]) => parts.filter(Boolean).join(' · ');
 
+function ageLabel({ severity, since }: Pick<OpenAlertRow, 'severity' | 'since'>, now: number): string {
+  return `${severity.padEnd('critical'.length)} ${formatDuration(now - since).padStart('119 min'.length)}`;
+}
+
+function isStale({ openAlerts }: ChatModel, { index }: OpenAlertRow): boolean {
+  return openAlerts.some((one) => one.index === index && one.stale);
+}
+
 /** Turns the answers to `/rooms`, `/names`, `/alerts` and `/devices` into choices. @returns no choices for any other answer */
 function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Profile[] = []): readonly Choice[] {
   if (answer.what === 'archived' || (answer.what === 'rooms' && !answer.args.room))
@@ -187,9 +197,16 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
       return { label: row.name + botMark(row), note, act: switchTo(`@${row.name}`) };
     });
   }
+  if (answer.what === 'open-alerts')
+    return answer.rows.map((row) => ({
+      label: `${ageLabel(row, chat.time)}  ${formatAlertState(row, chat.time)}`,
+      note: noteOf(row.title, row.firing > 1 && counted(row.firing, 'alert'), isStale(chat, row) && 'stale'),
+      act: (now) => goToMessage(closeThread(now), row),
+    }));
+  // A server of 0.5.0 answers `/alerts` with these rows, which have no owners.
   if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)
     return answer.rows.map(({ index, title, severity, since, firing, stale, calling }) => ({
-      label: `${severity.padEnd('critical'.length)} ${formatDuration(chat.time - since).padStart('119 min'.length)}`,
+      label: ageLabel({ severity, since }, chat.time),
       note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'paging', stale && 'stale'),
       act: (now) => goToPlace(closeThread(now), `#${index}`),
     }));

@@ -514,6 +514,10 @@ export class Chat {
         return void this.copy(effect.text);
       case 'pagers':
         return this.show('notifications');
+      case 'schedule':
+        return void import('../../ui/schedule-input').then(({ runScheduleInput }) =>
+          this.act((model) => runScheduleInput(model, effect)),
+        );
       case 'pins':
         return this.navigation.open({ type: 'pins' });
       case 'timeline':

@@ -149,7 +149,7 @@ describe('the coverage', () => {
   test.each([
     ['/coverage prom', { nick: 'prom' }],
     ['/coverage @oncall', { group: '@oncall' }],
-    ['/webhook alerts prom oncall', { nick: 'prom' }],
+    ['/webhook prom pages @oncall', { nick: 'prom' }],
     ['/group oncall set bob', { group: 'oncall' }],
     ['/group oncall fallback leads', { group: 'oncall' }],
     ['/health-pages oncall', { nick: '_synod' }],

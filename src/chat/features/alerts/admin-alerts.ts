@@ -92,7 +92,7 @@ export function alertAboutUnreachable(application: Application): void {
   for (const change of changes) {
     const author = Number(change.key.split(' ')[1]);
     const sender = senderName(state, author);
-    const text = `Nobody who is on call for it can be reached. Enter /webhook alerts ${sender} to see why, and join its room.`;
+    const text = `Nobody who is on call for it can be reached. Enter /coverage ${sender} to see why, and join its room.`;
     const card = { title: `An alert of ${sender} reaches nobody`, text };
     const alerts = [{ ...change, severity: 'critical', label: '' }] as const;
     alertAdmins(application, { alerts, card, cardKey: `${UNREACHABLE} ${author}`, urgent: true }, '');

@@ -138,7 +138,7 @@ export function switchPagingRules(application: Application): void {
   if (unconfirmed.length > 0)
     tellAdmins(
       application,
-      `Members have made these webhooks page a group. They page only five times an hour until you confirm each with /webhook alerts NAME GROUP SEVERITY: ${unconfirmed.join(', ')}`,
+      `Members have made these webhooks page a group. They page only five times an hour until you confirm each with /webhook NAME pages @GROUP from SEVERITY: ${unconfirmed.join(', ')}`,
     );
   // `forgetPages` marks the pages in a restored backup with the time 0.
   const isRestored = (card: AlertCard) => state.table(UrgentMessages).get(messageKey(card))?.postedAt === 0;

@@ -140,7 +140,7 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
     );
   const rooms = pagingRoomsOf(state, author);
   const { room: lost, snooze } = state.table(PagingSettings).of(String(author));
-  const confirm = `enter /webhook alerts ${sender} ${group.name} ${state.table(AlertGroups).of(String(author)).severity}`;
+  const confirm = `enter /webhook ${sender} pages @${group.name} from ${state.table(AlertGroups).of(String(author)).severity}`;
   if (lost && !rooms.some(({ key }) => key === lost)) {
     const text = `${sender} cannot page @${group.name} in one of its rooms, because it was removed from there`;
     return gap(text, `add it to that room again, or ${confirm} if it need not report there`, true);

@@ -1,0 +1,26 @@
+/** The wording of the On call screen, which the terminal and the web app share. All results are untrusted text. */
+
+import { clockOf, dateTimeOf } from '#local-times';
+import { OBSTACLES } from '../../chat/values/coverage';
+import type { OpenAlertRow, Responder } from '../../chat/values/schedules';
+import { isSameDay } from './dates';
+
+/**
+ * The state of an open alert, as in `paging you` or `snoozed by bob until 14:00`.
+ * @param ownerName what to call its owner, such as a display name or `you`
+ */
+export function formatAlertState(
+  { state, pagesMe, owner, until }: OpenAlertRow,
+  now: number,
+  ownerName = owner?.nick,
+): string {
+  if (state === 'quiet') return 'pages nobody';
+  if (state === 'unowned') return pagesMe ? 'paging you' : 'not acknowledged';
+  const end = until && (isSameDay(until, now) ? clockOf(until) : dateTimeOf(until));
+  return [state, ownerName && `by ${ownerName}`, end && `until ${end}`].filter(Boolean).join(' ');
+}
+
+/** Whether a page would reach somebody, as words that follow their name: `is paged by push and mail`, or `cannot sign in`. */
+export function formatReachability({ by, why }: Responder): string {
+  return why ? OBSTACLES[why] : `is paged by ${by.join(' and ')}`;
+}
