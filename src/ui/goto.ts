@@ -232,7 +232,10 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
 }
 
 /** Jumps to a message that the user has selected in a list. */
-export function goToMessage(model: ChatModel, message: Pick<MessageEvent, 'room' | 'position'> & Partial<Pick<MessageEvent, 'expired' | 'text'>>): Updated {
+export function goToMessage(
+  model: ChatModel,
+  message: Pick<MessageEvent, 'room' | 'position'> & Partial<Pick<MessageEvent, 'expired' | 'text'>>,
+): Updated {
   const { room, position, expired, text = '' } = message;
   return expired ? noEffects(notice(model, text)) : goToPlace(model, linkTo(room, position, model.nick));
 }

@@ -9,6 +9,7 @@ import { fold } from '../../chat/values/names';
 import type { OnCallRow } from '../../chat/values/schedules';
 import { excerpt, toDate } from '../../lib/format';
 import { dateTimeOf, localTimeZone, parseFutureTime, to24Hours, WEEKDAYS } from '../text/dates';
+import { shortIdOf } from '../text/on-call';
 import { type Action, bareNick, post, problem, queryRows, type ScheduleInput } from './actions';
 
 export interface ScheduleContext {
@@ -167,13 +168,14 @@ function cancel(typed: string, groups: readonly OnCallRow[], { person }: Schedul
   const all = groups.flatMap(({ group, overrides }) => overrides.map((one) => ({ ...one, group })));
   const allowed = all.filter(({ mayCancel }) => mayCancel);
   const found = typed
-    ? all.filter(({ id }) => String(id) === typed)
+    ? all.filter(({ id }) => [String(id), shortIdOf(id)].includes(typed))
     : preferred(allowed, (one) => one.person === person);
   const [one, other] = found;
   if (!one) return problem('there is no such override that you could cancel; /oncall shows the overrides');
   if (!other) return post({ type: 'cancel-override', group: one.group, id: one.id });
   const choices = [one, other].map(
-    ({ group, id, nick, from }) => `/cover @${group} cancel ${id} (${nick}, ${dateTimeOf(from)})`,
+    ({ group, id, nick, from }) =>
+      `/cover @${group} cancel ${typed ? id : shortIdOf(id)} (${nick}, ${dateTimeOf(from)})`,
   );
   return problem(`say which override: ${choices.join(' or ')}${found.length > 2 ? '; /oncall shows all' : ''}`);
 }

@@ -10,6 +10,8 @@ import { printableLine } from './cells';
 import { editOf, focusOf, type OnCallScreen, type WindowState, type WindowUpdated } from './state';
 
 const QUERY_ID = 'on call screen';
+/** The key that acknowledges all alerts that page the user. */
+export const ALL_KEY = 'Shift-A';
 
 /** What a key of the screen does. */
 export type OnCallAction =
@@ -20,7 +22,7 @@ export type OnCallAction =
   | { readonly type: 'close' };
 
 export interface Binding {
-  /** The character that the key types, or its name with a capital, such as `Enter`. */
+  /** The character that the key types, or its name, such as `Enter`. */
   readonly key: string;
   readonly label: string;
   readonly action: OnCallAction;
@@ -75,7 +77,7 @@ export const ON_CALL_KEYS: readonly OnCallKey[] = [
   },
   { key: 'Esc', help: 'close the screen', bind: () => ['close', { type: 'close' }] },
   {
-    key: 'A',
+    key: ALL_KEY,
     help: 'acknowledge all alerts that page you',
     bind: (screen) => {
       const alerts = pagingAlerts(screen);
@@ -85,7 +87,7 @@ export const ON_CALL_KEYS: readonly OnCallKey[] = [
 ];
 
 /** The lengths of a snooze that the keys 1, 2 and so on choose, in minutes. */
-const SNOOZES = { '1 h': 60, '4 h': 240, '12 h': 720, '1 day': 1440, '3 days': 4320, '7 days': 10_080 };
+const SNOOZES = { '1 h': 60, '4 h': 240, '1 day': 1440, '3 days': 4320 };
 
 /** The keys that apply at the moment. There are none while the user types a command. */
 export function bindingsOf(state: WindowState, screen: OnCallScreen): readonly Binding[] {

@@ -118,14 +118,22 @@ export function alertRows(
 }
 
 /** Renders who owns an alert or is paged for it, in at most `max` rows. The command that responds to it is never cut off. */
-function ownerRows(message: DisplayedMessage & { readonly index?: number }, sheet: Sheet, now: number, max: number): Part {
+function ownerRows(
+  message: DisplayedMessage & { readonly index?: number },
+  sheet: Sheet,
+  now: number,
+  max: number,
+): Part {
   const text = printableLine(urgencyText(sheet.profiles, message, now));
   if (text === '') return [];
-  const action = message.alert?.state === 'firing' ? ` · /${isOpen(message.urgency) ? 'ack' : 'resolve'} #${message.index}` : '';
+  const action =
+    message.alert?.state === 'firing' ? ` · /${isOpen(message.urgency) ? 'ack' : 'resolve'} #${message.index}` : '';
   const rows = wrap(text, sheet.width, '');
   const kept = rows.slice(0, max - 1);
-  const last = rows.length < max ? undefined : truncate(rows.slice(max - 1).join(' '), Math.max(1, sheet.width - action.length));
-  const all = last === undefined ? wrap(text + action, sheet.width, '') : [...kept, truncate(last + action, sheet.width)];
+  const last =
+    rows.length < max ? undefined : truncate(rows.slice(max - 1).join(' '), Math.max(1, sheet.width - action.length));
+  const all =
+    last === undefined ? wrap(text + action, sheet.width, '') : [...kept, truncate(last + action, sheet.width)];
   return all.map((row) => styled(row, urgencyStyle(message)));
 }
 

@@ -10,7 +10,7 @@ import { formatAlertState } from '../../client/text/on-call';
 import { counted, formatDuration } from '../../lib/format';
 import type { ChatModel } from '../../ui/model';
 import { cellsOf, padTo, printableLine, truncate } from '../state/cells';
-import { pagingAlerts } from '../state/on-call';
+import { ALL_KEY, pagingAlerts } from '../state/on-call';
 import type { OnCallScreen, WindowState } from '../state/state';
 import type { Layout } from './layout';
 import { scheduleRows, summaryRows } from './schedules';
@@ -40,18 +40,19 @@ export function onCallRows(
   });
   const paging = pagingAlerts(screen).length;
   const style = paging > 0 ? SGR.loud : statusStyle(themeOf(state));
-  return [style + padTo(` ${headlineOf(screen, paging)}`, width) + SGR.reset, ...rows, ...footer];
+  return [style + padTo(` ${headlineOf(screen, paging, width)}`, width) + SGR.reset, ...rows, ...footer];
 }
 
-/** Says what is the user's, and what to press for it. */
-function headlineOf({ alerts }: OnCallScreen, paging: number): string {
+/** Says what is the user's, and what to press for it. The counts of all alerts follow if they fit. */
+function headlineOf({ alerts }: OnCallScreen, paging: number, width: number): string {
   if (!alerts) return 'Loading…';
-  const open = alerts.length + (alerts.at(-1)?.more ?? 0);
-  const others = alerts.filter(({ state }) => state === 'unowned').length - paging;
-  const counts = `${open} open${others > 0 ? `, ${others} ${paging > 0 ? 'more ' : ''}not acknowledged` : ''}`;
-  if (paging === 1) return `1 alert is paging you. Shift-A acknowledges it. (${counts})`;
-  if (paging > 1) return `${paging} alerts are paging you. Shift-A acknowledges them. (${counts})`;
-  return open === 0 ? 'No alert is firing.' : `Nothing is paging you. (${counts})`;
+  if (alerts.length === 0) return 'No alert is firing';
+  const unowned = alerts.filter(({ state }) => state === 'unowned').length;
+  const counts = ` | ${alerts.length + (alerts.at(-1)?.more ?? 0)} open, ${unowned} unowned`;
+  const [subject, object] = paging === 1 ? ['alert is', 'it'] : ['alerts are', 'them'];
+  const own =
+    paging > 0 ? `${paging} ${subject} paging you: ${ALL_KEY} acknowledges ${object}` : 'Nothing is paging you';
+  return own.length + counts.length < width ? own + counts : own;
 }
 
 /** The scrolling part of a page, whose rows lack their first cell, and the fixed rows below it. */

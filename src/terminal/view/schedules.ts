@@ -3,7 +3,7 @@
 import { DAY_MS } from '../../chat/values/limits';
 import type { OnCallRow, Responder, ShiftRow } from '../../chat/values/schedules';
 import { clockOf, formatDay, isSameDay, localTimeZone } from '../../client/text/dates';
-import { formatReachability } from '../../client/text/on-call';
+import { formatReachability, shortIdOf } from '../../client/text/on-call';
 import { counted, toDate } from '../../lib/format';
 import type { ChatModel } from '../../ui/model';
 import { cellsOf, padTo, printableLine, truncate, wrap } from '../state/cells';
@@ -32,8 +32,8 @@ export function summaryRows(
     groupRows(row, reader, width, [presentOf(row, reader, true), nextOf(row, reader, true)]),
   );
   const timelines = sorted.map((row) => timelineRows(row, reader, width, glyphs));
-  const axis = timelines.flat().length > 0 ? [axisRow(reader.time, width)] : [];
-  const full = [rule, ...lines.flatMap((rows, at) => [...rows, ...(timelines[at] ?? [])]), ...axis];
+  const head = timelines.flat().length > 0 ? axisRow(reader.time, width, glyphs) : rule;
+  const full = [head, ...lines.flatMap((rows, at) => [...rows, ...(timelines[at] ?? [])])];
   if (full.length <= height) return full;
   const short = [rule, ...lines.flat()];
   return short.length <= height
@@ -62,7 +62,7 @@ export function scheduleRows(
     ];
     return [
       ...groupRows(row, reader, width, [presentOf(row, reader, false), nextOf(row, reader, false)]),
-      ...(timeline.length > 0 ? [...timeline, axisRow(reader.time, width)] : []),
+      ...(timeline.length > 0 ? [axisRow(reader.time, width, glyphs), ...timeline] : []),
       ...[...coming, ...hidden.map((one) => ({ ...one, override: one.id }))].map((shift) =>
         indented(formatShift(shift, reader), shift.person === reader.person ? SGR.bold : ''),
       ),
@@ -107,8 +107,7 @@ function nextOf({ next }: OnCallRow, reader: Reader, isBrief: boolean): string {
 
 function formatResponder(one: Responder, { person }: Reader, isBrief: boolean): string {
   const name = one.person === person ? 'YOU' : one.nick;
-  if (one.why) return `${name} (NOT REACHABLE: ${formatReachability(one)})`;
-  return `${name} (${isBrief ? 'reachable' : formatReachability(one)})`;
+  return `${name} (${isBrief && !one.why ? 'reachable' : formatReachability(one)})`;
 }
 
 function formatShift({ person, nick, from, to, override }: ShiftRow, reader: Reader): string {
@@ -117,7 +116,7 @@ function formatShift({ person, nick, from, to, override }: ShiftRow, reader: Rea
     to ? formatMoment(to, reader.time) : '',
   ];
   const span = `${start.padEnd('Mon 11 Jan 09:00'.length)} - ${end.padEnd('Mon 11 Jan 09:00'.length)}`;
-  return `${span}  ${person === reader.person ? 'YOU' : nick}${override === undefined ? '' : ` (override ${override})`}`;
+  return `${span}  ${person === reader.person ? 'YOU' : nick}${override === undefined ? '' : ` (override ${shortIdOf(override)})`}`;
 }
 
 /** Formats a day as `Mon 11 Jan`, because people plan their shifts by the weekday. */
@@ -158,12 +157,13 @@ function timelineRows(
   return [INDENT + parts.join('')];
 }
 
-/** Renders the dates below a timeline: now, and the same time in each of the following weeks. */
-function axisRow(now: number, width: number): string {
+/** Renders a rule with the dates of a timeline: now, and the same time in each of the following weeks. */
+function axisRow(now: number, width: number, { rule }: Glyphs): string {
   const weeks = Array.from({ length: WEEKS }, (_, week) => toDate(now).setDate(toDate(now).getDate() + 7 * week));
   const labels = weeks.map((time, at) => {
     const cells = cellOf(weeks[at + 1] ?? now + SPAN_MS, now, width) - cellOf(time, now, width);
-    return padTo(at === 0 ? 'now' : shortDayOf(time).slice(cells > 'Mon 11 Jan'.length ? 0 : 4), cells);
+    const date = at === 0 ? 'now' : shortDayOf(time).slice(cells > 'Mon 11 Jan'.length ? 0 : 'Mon '.length);
+    return `${date} `.padEnd(cells - 1, rule).padEnd(cells);
   });
-  return SGR.dim + INDENT + labels.join('') + SGR.reset;
+  return `${SGR.dim}${rule.repeat(NAME_CELLS - 1)} ${labels.join('')}${SGR.reset}`;
 }

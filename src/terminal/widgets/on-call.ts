@@ -8,15 +8,15 @@ import { goToMessage } from '../../ui/goto';
 import { run } from '../../ui/run-command';
 import { closeThread } from '../../ui/thread';
 import { chordOf, type Key, typedBy } from '../state/keys';
-import { bindingsOf, isTypingCommand, type OnCallAction } from '../state/on-call';
+import { ALL_KEY, bindingsOf, isTypingCommand, type OnCallAction } from '../state/on-call';
 import { editOf, focusOf, type OnCallScreen, type WindowState, type WindowUpdated } from '../state/state';
 import { withChat } from './model-adapter';
 
-const KEY_NAMES: Readonly<Record<string, string>> = { return: 'Enter', tab: 'Tab', escape: 'Esc' };
+const KEY_NAMES: Readonly<Record<string, string>> = { return: 'Enter', tab: 'Tab', escape: 'Esc', A: ALL_KEY };
 
 /** @returns undefined for a key that scrolls, that belongs to the window, or that goes to the input */
 export function onOnCallKey(state: WindowState, screen: OnCallScreen, key: Key): WindowUpdated | undefined {
-  const name = KEY_NAMES[chordOf(key)] ?? typedBy(key);
+  const name = KEY_NAMES[typedBy(key) || chordOf(key)] ?? typedBy(key);
   if (name === '' || isTypingCommand(state)) return undefined;
   const binding = bindingsOf(state, screen).find((one) => one.key === name);
   // An error is about an earlier key, so it goes when the next one is pressed.

@@ -199,8 +199,13 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
   }
   if (answer.what === 'open-alerts')
     return answer.rows.map((row) => ({
-      label: `${ageLabel(row, chat.time)}  ${formatAlertState(row, chat.time)}`,
-      note: noteOf(row.title, row.firing > 1 && counted(row.firing, 'alert'), isStale(chat, row) && 'stale'),
+      label: ageLabel(row, chat.time),
+      note: noteOf(
+        formatAlertState(row, chat.time),
+        row.title,
+        row.firing > 1 && counted(row.firing, 'alert'),
+        isStale(chat, row) && 'stale',
+      ),
       act: (now) => goToMessage(closeThread(now), row),
     }));
   // A server of 0.5.0 answers `/alerts` with these rows, which have no owners.

@@ -85,7 +85,9 @@ describe('/cover', () => {
   test('finds the group by the colleague or by where the user may cover, and otherwise asks for it', () => {
     expect(parse('/cover for bob', [db, onCallRow()])).toMatchObject({ group: 'oncall' });
     expect(parse('/cover now', [{ ...db, mayCover: false }, onCallRow()])).toMatchObject({ group: 'oncall' });
-    expect(parse('/cover now', [db, onCallRow()])).toMatchObject({ message: expect.stringContaining('/cover @db now') });
+    expect(parse('/cover now', [db, onCallRow()])).toMatchObject({
+      message: expect.stringContaining('/cover @db now'),
+    });
   });
 
   test.each([
@@ -108,9 +110,11 @@ describe('/cover', () => {
     const groups = (...overrides: OnCallRow['overrides']) => [onCallRow({ overrides })];
     const cancel = { type: 'cancel-override', group: 'oncall' };
     expect(parse('/cover cancel', groups(override(7, BOB), override(8, ALICE)))).toEqual({ ...cancel, id: 8 });
-    const two = groups(override(7, ALICE), override(8, ALICE));
-    expect(parse('/cover cancel', two)).toMatchObject({ message: expect.stringMatching(/cancel 7 .* or .*cancel 8 /) });
-    expect(parse('/cover cancel 7', two)).toEqual({ ...cancel, id: 7 });
+    const two = groups(override(1_230_007, ALICE), override(1_230_008, ALICE));
+    expect(parse('/cover cancel', two)).toMatchObject({
+      message: expect.stringMatching(/cancel 0007 .* or .*cancel 0008 /),
+    });
+    expect(parse('/cover cancel 0007', two)).toEqual({ ...cancel, id: 1_230_007 });
   });
 });
 
@@ -128,6 +132,14 @@ describe('the model', () => {
     expect(client.effects()).toMatchObject([{ command: { type: 'set-schedule' } }]);
     client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
     expect(client.effects()[0]).toMatchObject({ query: { what: 'shifts', args: { group: 'oncall' } } });
+  });
+
+  test('confirms an override with its times', () => {
+    const client = entered('/cover for carol');
+    client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
+    expect(client.notices).toEqual([
+      'you are on call in @oncall from 2026-12-07 09:00 until 2026-12-14 09:00; /cover cancel undoes it',
+    ]);
   });
 
   test('puts input that the client or the servers refuse back into the draft', () => {
@@ -165,7 +177,12 @@ describe('the model', () => {
     const client = TestClient.online()
       .hear(roomEvent({ nick: 'bob', index: 2 }))
       .type(typed);
-    client.answer('groups', { type: 'answer', what: 'groups', args: {}, rows: [{ name: 'oncall', members: [] }] as never });
+    client.answer('groups', {
+      type: 'answer',
+      what: 'groups',
+      args: {},
+      rows: [{ name: 'oncall', members: [] }] as never,
+    });
     expect(menuFor(client.chat)?.candidates.map(({ text }) => text)).toEqual([word]);
   });
 });
@@ -185,6 +202,8 @@ test('the state of an open alert and the reachability of a person are put into w
     'snoozed by bob until 10:10',
     'pages nobody',
   ]);
-  expect(formatReachability({ ...BOB, by: ['push', 'mail'] })).toBe('is paged by push and mail');
-  expect(formatReachability({ ...BOB, by: ['push'], why: 'declined' })).toBe('has turned urgent messages off');
+  expect(formatReachability({ ...BOB, by: ['push', 'mail'] })).toBe('reachable by push and mail');
+  expect(formatReachability({ ...BOB, by: ['push'], why: 'declined' })).toBe(
+    'not reachable: has turned urgent messages off',
+  );
 });
