@@ -60,8 +60,7 @@ export function checkDrafts(model: ChatModel): Updated {
   const checked = rooms.map((room) => queryIfDue(model, reachOf(model, room)));
   const next = { ...model, reach: checked.map((one) => one.model) };
   const isMentioning = next.reach.some(
-    ({ draft }) =>
-      /[@＠]|^\/(group|schedule|cover|webhook|bot) /.test(draft) && !model.reach.some((old) => old.draft === draft),
+    ({ draft }) => /[@＠]|^\/(group|schedule|cover) /.test(draft) && !model.reach.some((old) => old.draft === draft),
   );
   const updated = { model: next, effects: checked.flatMap(({ effects }) => effects) };
   return isMentioning ? andThen(updated, fetchGroups) : updated;

@@ -42,10 +42,11 @@ export const ON_CALL_ROW = {
 };
 export type OnCallRow = ValuesOf<typeof ON_CALL_ROW>;
 
-/** A card with firing alerts. `room` and `index` name its message. */
+/** A card with firing alerts. `room` and `index` name its message, and `position` is for a link to it. */
 export const OPEN_ALERT_ROW = {
   room: text,
   index: count,
+  position: count,
   title: text,
   sender: text,
   severity: Severity,

@@ -20,9 +20,9 @@ export function formatAlertState(
   return [state, ownerName && `by ${ownerName}`, end && `until ${end}`].filter(Boolean).join(' ');
 }
 
-/** Whether a page would reach somebody: `reachable by push and e-mail`, or `not reachable: cannot sign in`. */
+/** Whether a page would reach somebody, as words that follow their name: `is paged by push and e-mail`, or `cannot sign in`. */
 export function formatReachability({ by, why }: Responder): string {
-  return why ? `not reachable: ${OBSTACLES[why]}` : `reachable by ${by.join(' and ')}`;
+  return why ? OBSTACLES[why] : `is paged by ${by.join(' and ')}`;
 }
 
 /** The last digits of an override's ID, by which `/cover cancel` finds it. The whole ID is too long to type. */

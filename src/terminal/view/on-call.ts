@@ -59,7 +59,7 @@ function headlineOf({ alerts }: OnCallScreen, paging: number, width: number): st
 function viewportOf(screen: OnCallScreen, state: WindowState, layout: Layout, glyphs: Glyphs) {
   const { alerts = [], groups, page, selected } = screen;
   const width = layout.conversation - 1;
-  const free = Math.max(1, layout.height - 1);
+  const free = layout.height - 1;
   const within = (top: number, total: number, height: number) => Math.max(0, Math.min(top, total - height));
   if (page === 'schedules') {
     const rows = groups ? scheduleRows(groups, state.chat, width, glyphs) : [];

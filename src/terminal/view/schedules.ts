@@ -107,7 +107,8 @@ function nextOf({ next }: OnCallRow, reader: Reader, isBrief: boolean): string {
 
 function formatResponder(one: Responder, { person }: Reader, isBrief: boolean): string {
   const name = one.person === person ? 'YOU' : one.nick;
-  return `${name} (${isBrief && !one.why ? 'reachable' : formatReachability(one)})`;
+  if (one.why) return `${name} (NOT REACHABLE: ${formatReachability(one)})`;
+  return `${name} (${isBrief ? 'reachable' : formatReachability(one).replace(/^is /, '')})`;
 }
 
 function formatShift({ person, nick, from, to, override }: ShiftRow, reader: Reader): string {

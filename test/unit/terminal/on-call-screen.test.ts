@@ -39,7 +39,19 @@ function opened(
 describe('the On call screen', () => {
   test('says what pages the user and what to press, and shows each alert and who is on call', () => {
     const story = opened();
-    expect(rows(story).filter(Boolean)).toEqual([]);
+    expect(rows(story).filter(Boolean)).toEqual([
+      ' 2 alerts are paging you: Shift-A acknowledges them | 6 open, 3 unowned',
+      ' ▸✗ PAGING YOU           Alert 2 (3)                       #lobby        12 min',
+      '  ✗ PAGING YOU           Alert 3                           #ops          12 min',
+      '  ✗ not acknowledged     Alert 4                           #lobby        12 min',
+      '  ✗ you: acknowledged    Alert 5                           #lobby        12 min',
+      '  ✗ bob: snoozed 3 h     Alert 6                           #lobby        12 min',
+      '  ⚠ pages nobody         Alert 7                           #lobby        12 min',
+      ' ─────────── now ──────────── Mon 30 Nov ──── Mon 7 Dec ────── Mon 14 Dec ────',
+      ' @oncall     bob (reachable) until Mon 30 Nov 09:00',
+      '             next: YOU (NOT REACHABLE: has no contact method that works)',
+      '             │bob            █ YOU ███████████│carol          │bob',
+    ]);
     expect(status(story)).toBe(' a acknowledge | s snooze | r resolve | Enter open | Tab schedules | Esc close');
   });
 
@@ -115,7 +127,19 @@ describe('the On call screen', () => {
   test('lists the shifts with their times on its second page, and marks own ones without colours or Unicode', () => {
     const overrides = [{ id: 1_230_042, ...ALICE, from: monday(9), to: monday(10), mayCancel: true }];
     const { state } = opened([], [onCallRow({ overrides })]).press('tab');
-    expect(view(state, ASCII_GLYPHS).conversation.map(bare).slice(1, 12)).toEqual([]);
+    expect(view(state, ASCII_GLYPHS).conversation.map(bare).slice(1, 12)).toEqual([
+      ' @oncall     bob (paged by push) until Mon 30 Nov 09:00',
+      '             next: YOU (NOT REACHABLE: has no contact method that works)',
+      ' ----------- now ------------ Mon 30 Nov ---- Mon 7 Dec ------ Mon 14 Dec ----',
+      '             |bob            # YOU ###########|carol          |bob',
+      '             now              - Mon 30 Nov 09:00  bob',
+      '             Mon 30 Nov 09:00 - Mon 7 Dec 09:00   YOU',
+      '             Mon 7 Dec 09:00  - Mon 14 Dec 09:00  carol',
+      '             Mon 14 Dec 09:00 - Mon 21 Dec 09:00  bob',
+      '             Mon 21 Dec 09:00 - Mon 28 Dec 09:00  YOU',
+      '             Mon 25 Jan 09:00 - Mon 1 Feb 09:00   YOU (override 0042)',
+      '             handover every 7 days at 09:00 Asia/Tokyo',
+    ]);
   });
 
   test('shows a shift of one hour in the timeline', () => {

@@ -234,7 +234,7 @@ describe('a client that resumes a saved session', () => {
     client.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
     expect(requested()).toEqual([]);
     expect(client.subscribed.map(({ args }) => args)).toEqual([
-      ...Array(6).fill({}),
+      ...Array(7).fill({}),
       { room: idOfRoom('Lobby'), capped: true },
       { room: idOfRoom('dev'), capped: true },
       { room: idOfRoom('Lobby') },

@@ -75,7 +75,7 @@ describe("a room's members", () => {
     client.effects();
     client.hear(roomEvent({ nick: 'alice', session: OWN, index: 1, position: 9 }));
     expect(client.subscribed).toMatchObject([
-      ...Array(6).fill({}),
+      ...Array(7).fill({}),
       { what: 'names', args: { room: idOfRoom('lobby') } },
       { what: 'alert-cards' },
     ]);

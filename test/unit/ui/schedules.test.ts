@@ -202,8 +202,6 @@ test('the state of an open alert and the reachability of a person are put into w
     'snoozed by bob until 10:10',
     'pages nobody',
   ]);
-  expect(formatReachability({ ...BOB, by: ['push', 'mail'] })).toBe('reachable by push and mail');
-  expect(formatReachability({ ...BOB, by: ['push'], why: 'declined' })).toBe(
-    'not reachable: has turned urgent messages off',
-  );
+  expect(formatReachability({ ...BOB, by: ['push', 'mail'] })).toBe('is paged by push and mail');
+  expect(formatReachability({ ...BOB, by: ['push'], why: 'declined' })).toBe('has turned urgent messages off');
 });

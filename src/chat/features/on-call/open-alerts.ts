@@ -76,11 +76,11 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
       b.card.position - a.card.position,
   );
   return ranked.slice(0, max).map(({ card, ownership, paging, pagesMe, severity, firing }, at) => {
-    const { room, index, since } = card;
+    const { room, index, position, since } = card;
     const owner = visibleAuthor(state, person.key, ownership.owner ?? 0);
     const tracked = state.table(TrackedAlerts).ofMessage(card);
     return {
-      ...{ room: state.nameFor(person.key, room), index, title: titleOfCard(card) },
+      ...{ room: state.nameFor(person.key, room), index, position, title: titleOfCard(card) },
       ...{ sender: senderName(state, card.author), severity, since, firing, state: ownership.state },
       owner: owner && { person: owner.number, nick: owner.nick },
       until: ownership.until && toWallTime(state, ownership.until),
