@@ -13,106 +13,59 @@ const QUERY_ID = 'on call screen';
 /** The key that acknowledges all alerts that page the user. */
 export const ALL_KEY = 'Shift-A';
 
-/** What a key of the screen does. */
-export type OnCallAction =
-  | { readonly type: 'acknowledge'; readonly alerts: readonly OpenAlertRow[] }
-  | { readonly type: 'snooze'; readonly alert: OpenAlertRow; readonly minutes: number }
-  | { readonly type: 'resolve' | 'open'; readonly alert: OpenAlertRow }
-  | { readonly type: 'change'; readonly to: Partial<OnCallScreen> }
-  | { readonly type: 'close' };
-
-export interface Binding {
-  /** The character that the key types, or its name, such as `Enter`. */
+export interface OnCallKey {
+  /** The character that the key types, or its name. */
   readonly key: string;
-  readonly label: string;
-  readonly action: OnCallAction;
+  readonly does: 'acknowledge' | 'acknowledge all' | 'snooze' | 'resolve' | 'open' | 'switch page' | 'close' | 'cancel';
+  /** What the bottom line shows in place of `does`. */
+  readonly label?: string;
+  readonly minutes?: number;
+  /** Whether the key applies to the selected alert. A key without this needs no alert. */
+  readonly needs?: (alert: OpenAlertRow) => boolean;
 }
 
-/** `bind` returns nothing where the key does not apply. Its `alert` is the selected one, if that is on screen. */
-interface OnCallKey {
-  readonly key: string;
-  readonly help: string;
-  bind(
-    screen: OnCallScreen,
-    alert: OpenAlertRow | undefined,
-  ): readonly [label: string, action: OnCallAction] | undefined;
-}
-
-const change = (to: Partial<OnCallScreen>) => ({ type: 'change', to }) as const;
-
-export const ON_CALL_KEYS: readonly OnCallKey[] = [
+export const ON_CALL_KEYS: readonly (OnCallKey & { readonly help: string })[] = [
   {
     key: 'a',
-    help: 'acknowledge the selected alert',
-    bind: (_, alert) =>
-      alert?.mayRespond && alert.state === 'unowned'
-        ? ['acknowledge', { type: 'acknowledge', alerts: [alert] }]
-        : undefined,
+    does: 'acknowledge',
+    help: 'acknowledge the alert',
+    needs: (one) => one.mayRespond && one.state === 'unowned',
   },
-  {
-    key: 's',
-    help: 'snooze the selected alert, or end its snooze',
-    bind: (_, alert) =>
-      alert?.mayRespond && alert.state !== 'quiet'
-        ? ['snooze', change({ question: { type: 'snooze', alert } })]
-        : undefined,
-  },
-  {
-    key: 'r',
-    help: 'resolve the selected alert',
-    bind: (_, alert) => (alert?.mayRespond ? ['resolve', change({ question: { type: 'resolve', alert } })] : undefined),
-  },
-  {
-    key: 'Enter',
-    help: "open the selected alert's card",
-    bind: (_, alert) => alert && ['open', { type: 'open', alert }],
-  },
-  {
-    key: 'Tab',
-    help: 'switch between the alerts and the schedules',
-    bind: (screen) => {
-      const page = screen.page === 'alerts' ? 'schedules' : 'alerts';
-      return [page, change({ page, top: 0 })];
-    },
-  },
-  { key: 'Esc', help: 'close the screen', bind: () => ['close', { type: 'close' }] },
-  {
-    key: ALL_KEY,
-    help: 'acknowledge all alerts that page you',
-    bind: (screen) => {
-      const alerts = pagingAlerts(screen);
-      return alerts.length > 0 ? ['all that page you', { type: 'acknowledge', alerts }] : undefined;
-    },
-  },
+  { key: 's', does: 'snooze', help: 'snooze it, or end that', needs: (one) => one.mayRespond && one.state !== 'quiet' },
+  { key: 'r', does: 'resolve', help: 'resolve it', needs: (one) => one.mayRespond },
+  { key: 'Enter', does: 'open', help: 'open its card', needs: () => true },
+  { key: 'Tab', does: 'switch page', help: 'switch between the alerts and the schedules' },
+  { key: 'Esc', does: 'close', help: 'close the screen' },
+  { key: ALL_KEY, does: 'acknowledge all', label: 'all that page you', help: 'acknowledge all alerts that page you' },
 ];
 
-/** The lengths of a snooze that the keys 1, 2 and so on choose, in minutes. */
-const SNOOZES = { '1 h': 60, '4 h': 240, '1 day': 1440, '3 days': 4320 };
+/** The keys that answer each question. */
+const ANSWERS: Readonly<Record<'snooze' | 'resolve', readonly OnCallKey[]>> = {
+  snooze: [
+    { key: '0', does: 'snooze', label: 'end it', minutes: 0, needs: ({ state }) => state === 'snoozed' },
+    { key: '1', does: 'snooze', label: 'for 1 h', minutes: 60 },
+    { key: '2', does: 'snooze', label: 'for 4 h', minutes: 240 },
+    { key: '3', does: 'snooze', label: 'for 1 day', minutes: 1440 },
+    { key: '4', does: 'snooze', label: 'for 3 days', minutes: 4320 },
+    { key: 'Esc', does: 'cancel' },
+  ],
+  resolve: [
+    { key: 'y', does: 'resolve' },
+    { key: 'Esc', does: 'cancel' },
+  ],
+};
 
 /** The keys that apply at the moment. There are none while the user types a command. */
-export function bindingsOf(state: WindowState, screen: OnCallScreen): readonly Binding[] {
+export function activeKeys(state: WindowState, screen: OnCallScreen): readonly OnCallKey[] {
   if (isTypingCommand(state)) return [];
-  if (screen.question) return answersTo(screen.question);
-  const alert = screen.page === 'alerts' ? screen.alerts?.[screen.selected] : undefined;
-  return ON_CALL_KEYS.flatMap(({ key, bind }) => {
-    const bound = bind(screen, alert);
-    return bound ? { key, label: bound[0], action: bound[1] } : [];
-  });
+  const alert = targetOf(screen);
+  const keys: readonly OnCallKey[] = screen.question ? ANSWERS[screen.question.type] : ON_CALL_KEYS;
+  return keys.filter(({ needs }) => !needs || (alert && needs(alert)));
 }
 
-function answersTo({ type, alert }: NonNullable<OnCallScreen['question']>): readonly Binding[] {
-  const cancel = { key: 'Esc', label: 'cancel', action: change({ question: undefined }) };
-  if (type === 'resolve') return [{ key: 'y', label: 'resolve', action: { type, alert } }, cancel];
-  const lengths = Object.entries(SNOOZES).map(([label, minutes], at) => ({
-    key: String(at + 1),
-    label: `for ${label}`,
-    minutes,
-  }));
-  const end = alert.state === 'snoozed' ? [{ key: '0', label: 'end it', minutes: 0 }] : [];
-  return [
-    ...[...end, ...lengths].map(({ minutes, ...shown }) => ({ ...shown, action: { type, alert, minutes } })),
-    cancel,
-  ];
+/** The alert on which the keys act. */
+export function targetOf({ question, page, alerts, selected }: OnCallScreen): OpenAlertRow | undefined {
+  return question?.alert ?? (page === 'alerts' ? alerts?.[selected] : undefined);
 }
 
 export function questionOf({ type, alert }: NonNullable<OnCallScreen['question']>): string {
@@ -158,10 +111,6 @@ function withAlerts(screen: OnCallScreen, alerts: readonly OpenAlertRow[]): OnCa
   const before = screen.alerts?.[screen.selected];
   const found = alerts.findIndex(({ room, index }) => room === before?.room && index === before.index);
   if (found >= 0) return { ...screen, alerts, selected: found };
-  return {
-    ...screen,
-    alerts,
-    selected: Math.max(0, Math.min(screen.selected, alerts.length - 1)),
-    question: undefined,
-  };
+  const selected = Math.max(0, Math.min(screen.selected, alerts.length - 1));
+  return { ...screen, alerts, selected, question: undefined };
 }

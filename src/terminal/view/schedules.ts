@@ -28,9 +28,7 @@ export function summaryRows(
   if (groups.length === 0 || height < 2) return [];
   const sorted = ownFirst(groups, reader);
   const rule = SGR.dim + glyphs.rule.repeat(Math.max(0, width - 1)) + SGR.reset;
-  const lines = sorted.map((row) =>
-    groupRows(row, reader, width, [presentOf(row, reader, true), nextOf(row, reader, true)]),
-  );
+  const lines = sorted.map((row) => groupRows(row, reader, width));
   const timelines = sorted.map((row) => timelineRows(row, reader, width, glyphs));
   const head = timelines.flat().length > 0 ? axisRow(reader.time, width, glyphs) : rule;
   const full = [head, ...lines.flatMap((rows, at) => [...rows, ...(timelines[at] ?? [])])];
@@ -61,7 +59,7 @@ export function scheduleRows(
       fallback && `falls back to @${fallback.name} after ${fallback.afterMinutes} min`,
     ];
     return [
-      ...groupRows(row, reader, width, [presentOf(row, reader, false), nextOf(row, reader, false)]),
+      ...groupRows(row, reader, width),
       ...(timeline.length > 0 ? [axisRow(reader.time, width, glyphs), ...timeline] : []),
       ...[...coming, ...hidden.map((one) => ({ ...one, override: one.id }))].map((shift) =>
         indented(formatShift(shift, reader), shift.person === reader.person ? SGR.bold : ''),
@@ -79,15 +77,12 @@ function ownFirst(groups: readonly OnCallRow[], { person }: Reader): readonly On
   return groups.toSorted((a, b) => isOwn(b) - isOwn(a));
 }
 
-/** Renders a group's name before its lines, which share a row if they fit. They are red if a page would reach nobody. */
-function groupRows(
-  { group, onCall }: OnCallRow,
-  reader: Reader,
-  width: number,
-  lines: readonly string[],
-): readonly string[] {
+/** Renders who is on call for a group and who is next, in one row if they fit. It is red if a page would reach nobody. */
+function groupRows({ group, onCall, until, next }: OnCallRow, reader: Reader, width: number): readonly string[] {
   const name = printableLine(`@${group} `).padEnd(NAME_CELLS);
-  const parts = lines.filter(Boolean).map(printableLine);
+  const people = onCall.map((one) => formatResponder(one, reader)).join(', ') || 'nobody';
+  const present = until ? `${people} until ${formatMoment(until, reader.time)}` : people;
+  const parts = [present, ...(next ? [`next: ${formatResponder(next, reader)}`] : [])].map(printableLine);
   const [first = '', ...rest] = cellsOf(name + parts.join('; ')) <= width ? [parts.join('; ')] : parts;
   const isOwn = onCall.some(({ person }) => person === reader.person);
   const style = (isOwn ? SGR.bold : '') + (onCall.every(({ why }) => why) ? SGR.red : '');
@@ -96,19 +91,9 @@ function groupRows(
     .map((row) => style + row + SGR.reset);
 }
 
-function presentOf({ onCall, until }: OnCallRow, reader: Reader, isBrief: boolean): string {
-  const people = onCall.map((one) => formatResponder(one, reader, isBrief)).join(', ') || 'nobody';
-  return until ? `${people} until ${formatMoment(until, reader.time)}` : people;
-}
-
-function nextOf({ next }: OnCallRow, reader: Reader, isBrief: boolean): string {
-  return next ? `next: ${formatResponder(next, reader, isBrief)}` : '';
-}
-
-function formatResponder(one: Responder, { person }: Reader, isBrief: boolean): string {
-  const name = one.person === person ? 'YOU' : one.nick;
-  if (one.why) return `${name} (NOT REACHABLE: ${formatReachability(one)})`;
-  return `${name} (${isBrief ? 'reachable' : formatReachability(one).replace(/^is /, '')})`;
+function formatResponder(one: Responder, { person }: Reader): string {
+  const reach = one.why ? `NOT REACHABLE: ${formatReachability(one)}` : 'reachable';
+  return `${one.person === person ? 'YOU' : one.nick} (${reach})`;
 }
 
 function formatShift({ person, nick, from, to, override }: ShiftRow, reader: Reader): string {
@@ -150,8 +135,8 @@ function timelineRows(
     const least = isOwn && shift.from < time + SPAN_MS ? drawn + 1 : drawn;
     const cells = Math.min(last, Math.max(least, cellOf(shift.to ?? time + SPAN_MS, time, width))) - drawn;
     drawn += cells;
-    if (isOwn)
-      return SGR.bold + (cells > 6 ? `${glyphs.ownShift} YOU ` : '').padEnd(cells, glyphs.ownShift) + SGR.reset;
+    const own = `${glyphs.handover}YOU`;
+    if (isOwn) return SGR.bold + (cells < own.length ? '' : own).padEnd(cells, glyphs.ownShift) + SGR.reset;
     // In a short shift, the start of a name says more than an ellipsis.
     return padTo([...(glyphs.handover + printableLine(shift.nick))].slice(0, cells).join(''), cells);
   });

@@ -5,7 +5,7 @@ import type { MessageEvent } from '../../client/session/events';
 import { messageAt } from '../../ui/messages';
 import { commandsFor, shortcutOf } from '../state/actions';
 import { cellsOf } from '../state/cells';
-import { bindingsOf } from '../state/on-call';
+import { ALL_KEY, activeKeys, pagingAlerts } from '../state/on-call';
 import { editOf, focusOf, type WindowState } from '../state/state';
 
 const GAP = ' | ';
@@ -16,12 +16,12 @@ const FOR_MESSAGES = ['ack', 'thread', 'react', 'edit', 'delete', 'reply', 'late
 /** As many of the keys as fit into `width` cells; '' if nothing is selected. */
 export function selectionKeys(state: WindowState, width: number): string {
   const { overlay, chat } = state;
-  if (overlay?.type === 'on-call')
-    return fitting(
-      bindingsOf(state, overlay).map(({ key, label }) => `${key} ${label}`),
-      [],
-      width,
-    );
+  if (overlay?.type === 'on-call') {
+    const otherPage = overlay.page === 'alerts' ? 'schedules' : 'alerts';
+    const keys = activeKeys(state, overlay).filter(({ key }) => key !== ALL_KEY || pagingAlerts(overlay).length > 0);
+    const shown = keys.map(({ key, does, label = does }) => `${key} ${does === 'switch page' ? otherPage : label}`);
+    return fitting(shown, [], width);
+  }
   const room = focusOf(chat);
   const message = overlay || editOf(state) || room.draft !== '' ? undefined : messageAt(room, room.highlighted);
   if (!message) return '';

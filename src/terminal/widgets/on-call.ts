@@ -1,6 +1,7 @@
 /** Handles the keys of the On call screen. Pure. */
 
 import type { Command } from '../../chat/api/commands';
+import { acknowledgementOf } from '../../chat/values/acknowledgement';
 import type { ByName } from '../../chat/values/room-address';
 import type { OpenAlertRow } from '../../chat/values/schedules';
 import { noEffects } from '../../ui/effects';
@@ -8,7 +9,7 @@ import { goToMessage } from '../../ui/goto';
 import { run } from '../../ui/run-command';
 import { closeThread } from '../../ui/thread';
 import { chordOf, type Key, typedBy } from '../state/keys';
-import { ALL_KEY, bindingsOf, isTypingCommand, type OnCallAction } from '../state/on-call';
+import { ALL_KEY, activeKeys, isTypingCommand, type OnCallKey, pagingAlerts, targetOf } from '../state/on-call';
 import { editOf, focusOf, type OnCallScreen, type WindowState, type WindowUpdated } from '../state/state';
 import { withChat } from './model-adapter';
 
@@ -18,45 +19,38 @@ const KEY_NAMES: Readonly<Record<string, string>> = { return: 'Enter', tab: 'Tab
 export function onOnCallKey(state: WindowState, screen: OnCallScreen, key: Key): WindowUpdated | undefined {
   const name = KEY_NAMES[typedBy(key) || chordOf(key)] ?? typedBy(key);
   if (name === '' || isTypingCommand(state)) return undefined;
-  const binding = bindingsOf(state, screen).find((one) => one.key === name);
+  const binding = activeKeys(state, screen).find((one) => one.key === name);
   // An error is about an earlier key, so it goes when the next one is pressed.
   const chat = { ...state.chat, notices: state.chat.notices.filter(({ kind }) => kind !== 'error') };
   const answered = { ...screen, question: undefined };
-  if (binding) return perform({ ...state, chat, overlay: answered }, answered, binding.action);
+  if (binding) return perform({ ...state, chat, overlay: answered }, screen, binding);
   // Only a command can be typed here. In a message, some letters would act on alerts, and Enter must not send it.
   const startsCommand = name === '/' && focusOf(chat).draft === '' && !editOf(state) && !screen.question;
   return startsCommand ? undefined : noEffects({ ...state, overlay: answered });
 }
 
-function perform(state: WindowState, screen: OnCallScreen, action: OnCallAction): WindowUpdated {
-  switch (action.type) {
-    case 'change':
-      return noEffects({ ...state, overlay: { ...screen, ...action.to } });
-    case 'close':
-      return noEffects({ ...state, overlay: undefined });
-    case 'open':
-      return withChat({ ...state, overlay: undefined }, goToMessage(closeThread(state.chat), action.alert));
-    case 'acknowledge':
-      return respond(state, action.alerts, ({ room, index, revision }) => ({
-        type: 'acknowledge-alerts',
-        room,
-        index,
-        revision,
-      }));
-    case 'snooze': {
-      const { alert, minutes } = action;
-      return respond(state, [alert], ({ room, index, revision }) => ({
-        type: 'snooze',
-        room,
-        index,
-        revision,
-        minutes,
-      }));
-    }
-    case 'resolve':
-      return respond(state, [action.alert], ({ room, index }) => ({ type: 'resolve-alert', room, index }));
-  }
+/** @param screen the screen as it was when the key was pressed. In `state`, its question is closed */
+function perform(state: WindowState, screen: OnCallScreen, { does, minutes }: OnCallKey): WindowUpdated {
+  const closed = { ...state, overlay: undefined };
+  if (does === 'close') return noEffects(closed);
+  if (does === 'acknowledge all') return respond(state, pagingAlerts(screen), acknowledgement);
+  if (does === 'switch page')
+    return noEffects({
+      ...state,
+      overlay: { ...screen, top: 0, page: screen.page === 'alerts' ? 'schedules' : 'alerts' },
+    });
+  const alert = targetOf(screen);
+  if (!alert || does === 'cancel') return noEffects(state);
+  if (does === 'open') return withChat(closed, goToMessage(closeThread(state.chat), alert));
+  if (does === 'acknowledge') return respond(state, [alert], acknowledgement);
+  if (!screen.question) return noEffects({ ...state, overlay: { ...screen, question: { type: does, alert } } });
+  const { room, index, revision } = alert;
+  return respond(state, [alert], () =>
+    minutes === undefined ? { type: 'resolve-alert', room, index } : { type: 'snooze', room, index, revision, minutes },
+  );
 }
+
+const acknowledgement = (alert: OpenAlertRow) => acknowledgementOf(alert, alert.revision);
 
 /** Posts a command for each alert, after joining the rooms in which only members may respond. */
 function respond(

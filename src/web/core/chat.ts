@@ -515,8 +515,9 @@ export class Chat {
       case 'pagers':
         return this.show('notifications');
       case 'schedule':
-        return void import('../../ui/schedule-input').then(({ runScheduleInput }) =>
-          this.act((model) => runScheduleInput(model, effect)),
+        return void import('../../ui/schedule-input').then(
+          ({ runScheduleInput }) => this.act((model) => runScheduleInput(model, effect)),
+          () => this.act((model) => errorNotice(model, `/${effect.name} could not be loaded; reload the page`)),
         );
       case 'pins':
         return this.navigation.open({ type: 'pins' });

@@ -50,7 +50,7 @@ describe('the On call screen', () => {
       ' ─────────── now ──────────── Mon 30 Nov ──── Mon 7 Dec ────── Mon 14 Dec ────',
       ' @oncall     bob (reachable) until Mon 30 Nov 09:00',
       '             next: YOU (NOT REACHABLE: has no contact method that works)',
-      '             │bob            █ YOU ███████████│carol          │bob',
+      '             │bob            │YOU█████████████│carol          │bob',
     ]);
     expect(status(story)).toBe(' a acknowledge | s snooze | r resolve | Enter open | Tab schedules | Esc close');
   });
@@ -128,10 +128,10 @@ describe('the On call screen', () => {
     const overrides = [{ id: 1_230_042, ...ALICE, from: monday(9), to: monday(10), mayCancel: true }];
     const { state } = opened([], [onCallRow({ overrides })]).press('tab');
     expect(view(state, ASCII_GLYPHS).conversation.map(bare).slice(1, 12)).toEqual([
-      ' @oncall     bob (paged by push) until Mon 30 Nov 09:00',
+      ' @oncall     bob (reachable) until Mon 30 Nov 09:00',
       '             next: YOU (NOT REACHABLE: has no contact method that works)',
       ' ----------- now ------------ Mon 30 Nov ---- Mon 7 Dec ------ Mon 14 Dec ----',
-      '             |bob            # YOU ###########|carol          |bob',
+      '             |bob            |YOU#############|carol          |bob',
       '             now              - Mon 30 Nov 09:00  bob',
       '             Mon 30 Nov 09:00 - Mon 7 Dec 09:00   YOU',
       '             Mon 7 Dec 09:00  - Mon 14 Dec 09:00  carol',
