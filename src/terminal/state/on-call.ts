@@ -1,0 +1,116 @@
+/** The state of the On call screen (ADR 105), and the table of its keys, which also feeds the bottom line and the help. Pure. */
+
+import { queryOf } from '../../chat/api/queries';
+import type { OpenAlertRow } from '../../chat/values/schedules';
+import { isCommand } from '../../client/commands/input';
+import type { ClientEvent } from '../../client/session/events';
+import { noEffects, sendQuery } from '../../ui/effects';
+import { errorNotice } from '../../ui/rooms';
+import { printableLine } from './cells';
+import { editOf, focusOf, type OnCallScreen, type WindowState, type WindowUpdated } from './state';
+
+const QUERY_ID = 'on call screen';
+/** The key that acknowledges all alerts that page the user. */
+export const ALL_KEY = 'Shift-A';
+
+export interface OnCallKey {
+  /** The character that the key types, or its name. */
+  readonly key: string;
+  readonly does: 'acknowledge' | 'acknowledge all' | 'snooze' | 'resolve' | 'open' | 'switch page' | 'close' | 'cancel';
+  /** What the bottom line shows in place of `does`. */
+  readonly label?: string;
+  readonly minutes?: number;
+  /** Whether the key applies to the selected alert. A key without this needs no alert. */
+  readonly needs?: (alert: OpenAlertRow) => boolean;
+}
+
+export const ON_CALL_KEYS: readonly (OnCallKey & { readonly help: string })[] = [
+  {
+    key: 'a',
+    does: 'acknowledge',
+    help: 'acknowledge the alert',
+    needs: (one) => one.mayRespond && one.state === 'unowned',
+  },
+  { key: 's', does: 'snooze', help: 'snooze it, or end that', needs: (one) => one.mayRespond && one.state !== 'quiet' },
+  { key: 'r', does: 'resolve', help: 'resolve it', needs: (one) => one.mayRespond },
+  { key: 'Enter', does: 'open', help: 'open its card', needs: () => true },
+  { key: 'Tab', does: 'switch page', help: 'switch between the alerts and the schedules' },
+  { key: 'Esc', does: 'close', help: 'close the screen' },
+  { key: ALL_KEY, does: 'acknowledge all', label: 'all that page you', help: 'acknowledge all alerts that page you' },
+];
+
+/** The keys that answer each question. */
+const ANSWERS: Readonly<Record<'snooze' | 'resolve', readonly OnCallKey[]>> = {
+  snooze: [
+    { key: '0', does: 'snooze', label: 'end it', minutes: 0, needs: ({ state }) => state === 'snoozed' },
+    { key: '1', does: 'snooze', label: 'for 1 h', minutes: 60 },
+    { key: '2', does: 'snooze', label: 'for 4 h', minutes: 240 },
+    { key: '3', does: 'snooze', label: 'for 1 day', minutes: 1440 },
+    { key: '4', does: 'snooze', label: 'for 3 days', minutes: 4320 },
+    { key: 'Esc', does: 'cancel' },
+  ],
+  resolve: [
+    { key: 'y', does: 'resolve' },
+    { key: 'Esc', does: 'cancel' },
+  ],
+};
+
+/** The keys that apply at the moment. There are none while the user types a command. */
+export function activeKeys(state: WindowState, screen: OnCallScreen): readonly OnCallKey[] {
+  if (isTypingCommand(state)) return [];
+  const alert = targetOf(screen);
+  const keys: readonly OnCallKey[] = screen.question ? ANSWERS[screen.question.type] : ON_CALL_KEYS;
+  return keys.filter(({ needs }) => !needs || (alert && needs(alert)));
+}
+
+/** The alert on which the keys act. */
+export function targetOf({ question, page, alerts, selected }: OnCallScreen): OpenAlertRow | undefined {
+  return question?.alert ?? (page === 'alerts' ? alerts?.[selected] : undefined);
+}
+
+export function questionOf({ type, alert }: NonNullable<OnCallScreen['question']>): string {
+  return printableLine(` ${type === 'snooze' ? 'Snooze' : 'Resolve'} "${alert.title}"?`);
+}
+
+/** Whether keys go to the input instead of the screen. A half-written message does not count, and stays as it is. */
+export function isTypingCommand(state: WindowState): boolean {
+  const { draft } = focusOf(state.chat);
+  return !editOf(state) && (isCommand(draft) || /^\/\S*$/.test(draft));
+}
+
+export function pagingAlerts({ alerts = [] }: OnCallScreen): readonly OpenAlertRow[] {
+  return alerts.filter(({ pagesMe }) => pagesMe);
+}
+
+/** Opens the screen. A server of 0.5.0 never answers its subscriptions, so a query is sent too, whose error says why. */
+export function openOnCall(state: WindowState): WindowUpdated {
+  const open = state.overlay?.type === 'on-call' && state.overlay;
+  return {
+    model: { ...state, overlay: { type: 'on-call', top: 0, page: 'alerts', selected: 0, ...open } },
+    effects: [sendQuery(queryOf('on-call'), QUERY_ID)],
+  };
+}
+
+/** Stores the rows of the screen. @returns undefined for any event that is not about it */
+export function onOnCallEvent(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
+  const { overlay: screen, chat } = state;
+  if (event.type !== 'answer' && event.type !== 'error') return undefined;
+  const isRows = event.type === 'answer' && event.isNews && (event.what === 'open-alerts' || event.what === 'on-call');
+  if (!isRows && event.id !== QUERY_ID) return undefined;
+  if (screen?.type !== 'on-call') return noEffects(state);
+  const problem = event.type === 'error' ? event.message : event.refusal;
+  if (problem) return noEffects({ ...state, overlay: undefined, chat: errorNotice(chat, problem) });
+  if (event.type === 'answer' && event.what === 'open-alerts')
+    return noEffects({ ...state, overlay: withAlerts(screen, event.rows) });
+  const groups = event.type === 'answer' && event.what === 'on-call' && isRows ? event.rows : screen.groups;
+  return noEffects({ ...state, overlay: { ...screen, ...(groups && { groups }) } });
+}
+
+/** Keeps the same alert selected when rows move. If it has ended, so does a question about it. */
+function withAlerts(screen: OnCallScreen, alerts: readonly OpenAlertRow[]): OnCallScreen {
+  const before = screen.alerts?.[screen.selected];
+  const found = alerts.findIndex(({ room, index }) => room === before?.room && index === before.index);
+  if (found >= 0) return { ...screen, alerts, selected: found };
+  const selected = Math.max(0, Math.min(screen.selected, alerts.length - 1));
+  return { ...screen, alerts, selected, question: undefined };
+}
