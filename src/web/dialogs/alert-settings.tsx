@@ -7,10 +7,9 @@ import type { RowOf } from '../../chat/api/queries';
 import type { Severity } from '../../chat/values/alerts';
 import { formatDuration } from '../../lib/format';
 import { momentOf } from '../view/day';
-import { useAnswer } from '../view/use-answer';
+import { useLiveRows } from '../view/use-live-rows';
 import { Select } from './controls';
 import { WebhookPaging } from './coverage';
-import { formatRefusalMessage } from './format';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
@@ -32,12 +31,8 @@ interface Props {
 }
 
 export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings'> & { isWebhook: boolean }) {
-  const args = { nick: person };
-  const { rows: [settings] = [], refusal } = useRows('alert-settings', args);
-  // Also send a one-off query. During an upgrade the subscription gets no answer, and only a query returns the reason.
-  const answer = useAnswer(useDialogContext().chat, { type: 'query', what: 'alert-settings', args });
-  if (!settings)
-    return <Placeholder refusal={answer?.type === 'error' ? formatRefusalMessage(answer.message) : refusal} />;
+  const { rows: [settings] = [], refusal } = useLiveRows(useDialogContext().chat, 'alert-settings', { nick: person });
+  if (!settings) return <Placeholder refusal={refusal} />;
   return (
     <>
       <DialogHeader icon={isWebhook ? 'link' : 'bot'} title={nick} />

@@ -25,6 +25,7 @@ import { Notifications, Profile, Status, Theme } from './profile';
 import { DialogContext } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
+import { Schedule } from './schedule';
 import { Secret } from './secret';
 import { Terminal } from './terminal';
 import { Timeline } from './timeline';
@@ -62,6 +63,7 @@ const VIEWS = {
 function Content({ dialog }: { dialog: Dialog }) {
   if (typeof dialog === 'string') return h(VIEWS[dialog], {});
   if ('group' in dialog) return <UserGroupCard which={dialog.group} />;
+  if ('scheduleOf' in dialog) return <Schedule group={dialog.scheduleOf} />;
   if ('timelineOf' in dialog) return <Timeline {...dialog.timelineOf} />;
   if ('alertsOf' in dialog) return <AlertSettings {...dialog.alertsOf} />;
   return dialog.isAccount ? <Account who={dialog.person} /> : <Person who={dialog.person} />;
