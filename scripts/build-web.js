@@ -290,7 +290,7 @@ const oneFirstPart = {
 const stylesAsText = {
   name: 'styles as text',
   setup: (build) =>
-    build.onLoad({ filter: /styles\/(dialogs|cards)\.css$/ }, async ({ path: file }) => {
+    build.onLoad({ filter: /styles\/(dialogs|cards|on-call)\.css$/ }, async ({ path: file }) => {
       const { code } = await esbuild.transform(readFileSync(file), { loader: 'css', minify: true });
       return { contents: code, loader: 'text' };
     }),

@@ -41,6 +41,7 @@ const SignedOut = lazy(async () => (await import('./sign-in/signed-out')).Signed
 const Moved = lazy(async () => (await import('./sign-in/moved')).Moved);
 const GroupOffer = lazy(async () => (await import('./view/group-offer')).GroupOffer);
 const OpenAlerts = lazy(async () => (await import('./view/open-alerts')).OpenAlerts);
+const OnCall = lazy(async () => (await import('./view/on-call')).OnCall);
 const PasskeyOffer = lazy(async () => (await import('./sign-in/offer')).PasskeyOffer);
 
 /** A connection problem gets a banner only after it has lasted this long. */
@@ -87,10 +88,11 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const waiting = inboxCount(model);
   // Put the inbox count first in the title, because a browser tab shows only the start of it.
   const marks = `${waiting > 0 ? `(${waiting}) ` : ''}${currentEscalation(model) ? 'Urgent – ' : ''}`;
-  const title = `${marks}${namedLabel(model.profiles, name) || 'No room'} – ${chatName(model)}`;
+  const { panel } = chat.navigation;
+  const place = panel === 'on-call' ? 'On call' : namedLabel(model.profiles, name) || 'No room';
+  const title = `${marks}${place} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
-  const { panel } = chat.navigation;
   const isThreadAlone = panel === 'thread' && screenSize() !== 'wide';
   const notices = (
     <>
@@ -130,6 +132,11 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
               {panel === 'alerts' && (
                 <Panel chat={chat} title="Open alerts">
                   <OpenAlerts chat={chat} />
+                </Panel>
+              )}
+              {panel === 'on-call' && (
+                <Panel chat={chat} title="On call">
+                  <OnCall chat={chat} />
                 </Panel>
               )}
               <div class="sr-only" role="log" aria-label="New messages">

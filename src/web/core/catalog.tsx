@@ -35,19 +35,21 @@ export const DIALOGS = {
 export type DialogName = keyof typeof DIALOGS;
 /**
  * Identifies a dialog. It is a name in `DIALOGS`, or an object for the dialog about one person (their profile or their
- * account), one group or its schedule, one bot's alert settings, or one message's timeline.
+ * account), one group, its schedule or an override of it, one bot's alert settings, or one message's timeline.
  */
 export type Dialog =
   | DialogName
   | { readonly person: number; readonly isAccount?: true }
   | { readonly group: number | string }
   | { readonly scheduleOf: string }
+  | { readonly coverOf: string }
   | { readonly timelineOf: ArgsOf<'timeline'> }
   | { readonly alertsOf: { readonly nick: string; readonly person: number; readonly isWebhook: boolean } };
 
 export function titleOf(dialog: Dialog): string {
   if (typeof dialog === 'string') return DIALOGS[dialog].title;
   if ('scheduleOf' in dialog) return dialog.scheduleOf ? `Schedule of @${dialog.scheduleOf}` : 'New schedule';
+  if ('coverOf' in dialog) return `Cover for @${dialog.coverOf}`;
   if ('timelineOf' in dialog) return 'Timeline';
   if ('alertsOf' in dialog) return 'Alert settings';
   return 'group' in dialog ? 'Group' : dialog.isAccount ? 'Manage account' : 'Person';

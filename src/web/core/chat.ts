@@ -45,7 +45,7 @@ import type { Dialog } from './catalog';
 import { Drafts, type Pane, REPLIES_ONLY } from './drafts';
 import { downloadLink } from './file-login';
 import { focusInput } from './focus';
-import { Navigation } from './navigation';
+import { Navigation, ON_CALL_ADDRESS } from './navigation';
 import { sentence } from './notice-text';
 import { OfflineCopyStore } from './offline-copy-store';
 import { INPUTS, isTouch } from './screen';
@@ -265,7 +265,7 @@ export class Chat {
   /** Tells the model which thread or list the navigation shows, and whether the room is covered. Covered messages do not count as read. */
   followNavigation(): void {
     const { coversRoom: covered, threadRoot, panel } = this.navigation;
-    const list = panel === 'thread' || panel === 'alerts' ? undefined : panel;
+    const list = panel === 'thread' || panel === 'alerts' || panel === 'on-call' ? undefined : panel;
     if (covered !== this.model.covered || list !== this.model.list) this.act((model) => ({ ...model, covered, list }));
     if (threadRoot !== this.model.thread?.root)
       this.act((model) => (threadRoot ? openThread(model, model.current.name, threadRoot) : closeThread(model)));
@@ -365,7 +365,7 @@ export class Chat {
 
   private followLink(): void {
     const link = location.hash.slice(1);
-    if (link === '' || link.startsWith('join=')) return;
+    if (link === '' || location.hash === ON_CALL_ADDRESS || link.startsWith('join=')) return;
     this.navigation.forgetLink();
     if (link === 'terminal' || link === 'sign-out') this.show(link);
     if (!link.startsWith('synod://')) return;

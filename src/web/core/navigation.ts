@@ -8,8 +8,13 @@ import type { Dialog } from './catalog';
 import type { Choice } from './choice';
 import { screenSize } from './screen';
 
-const PANELS = ['thread', 'search', 'inbox', 'pins', 'alerts'] as const;
-/** A panel appears beside the room on a wide screen, and replaces it on smaller ones. Only the topmost one is shown. */
+const PANELS = ['thread', 'search', 'inbox', 'pins', 'alerts', 'on-call'] as const;
+/** The URL's fragment while the On call screen is shown, so that it can be bookmarked and survives a reload. */
+export const ON_CALL_ADDRESS = '#on-call';
+/**
+ * A panel appears beside the room on a wide screen, and replaces it on smaller ones. The On call screen always replaces it.
+ * Only the topmost panel is shown.
+ */
 export type Panel = {
   readonly type: (typeof PANELS)[number];
   /** For a thread: the index of its first message, with which Back reopens it. */
@@ -40,6 +45,11 @@ function isPanel(layer: Layer): layer is Panel {
   return PANELS.some((type) => type === layer.type);
 }
 
+/** Whether a panel leaves the room visible. */
+export function isBesideRoom(panel: Panel['type'] | undefined): boolean {
+  return panel !== 'on-call' && screenSize() === 'wide';
+}
+
 export class Navigation {
   private steps: readonly Step[] = [];
   /** Identifies this page load, to distinguish its history entries from those made before a reload. */
@@ -57,6 +67,9 @@ export class Navigation {
   ) {
     history.replaceState(this.entry, '');
     addEventListener('popstate', () => this.onPopState());
+    if (location.hash !== ON_CALL_ADDRESS) return;
+    this.steps = [{ type: 'on-call' }];
+    this.syncHistory();
   }
 
   get panel(): Panel['type'] | undefined {
@@ -77,7 +90,7 @@ export class Navigation {
   }
 
   get coversRoom(): boolean {
-    return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && screenSize() !== 'wide'));
+    return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && !isBesideRoom(layer.type)));
   }
 
   /** Opens an overlay on top of whatever is open, or opens a panel in place of all open panels and overlays. */
@@ -104,7 +117,7 @@ export class Navigation {
 
   /** Closes the panels and overlays that hide the room. Dialogs stay open, because they close themselves when done. */
   uncover(): void {
-    this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'dialog'));
+    this.closeAll((layer) => (isPanel(layer) ? !isBesideRoom(layer.type) : layer.type !== 'dialog'));
   }
 
   /** Call before jumping to a message. Closes overlays, and hides a panel that covers the room; Back reopens that panel. */
@@ -157,14 +170,16 @@ export class Navigation {
    * Does nothing while the URL's fragment holds a link, because Back would follow that link again.
    */
   private syncHistory(): void {
-    if (this.isRewinding || location.hash !== '') return;
+    if (this.isRewinding || !['', ON_CALL_ADDRESS].includes(location.hash)) return;
     const { length } = this.steps;
     while (this.depth < length) {
       this.depth += 1;
       history.pushState(this.entry, '');
     }
     this.isRewinding = this.depth > length;
+    const hash = this.panel === 'on-call' ? ON_CALL_ADDRESS : '';
     if (this.isRewinding) history.go(length - this.depth);
+    else if (hash !== location.hash) history.replaceState(this.entry, '', location.pathname + hash);
   }
 
   private onPopState(): void {
@@ -178,7 +193,7 @@ export class Navigation {
     this.isSteppingBack = true;
     while (!wasRequested && this.steps.length > this.depth) this.stepBack();
     this.isSteppingBack = false;
-    this.change(this.layers);
+    this.change(!state && location.hash === ON_CALL_ADDRESS ? [{ type: 'on-call' }] : this.layers);
   }
 
   private stepBack(): void {

@@ -12,6 +12,7 @@ import { Admin } from './admin';
 import { AlertSettings } from './alert-settings';
 import { Bots } from './bots';
 import { Audit, Servers } from './cluster';
+import { Cover } from './cover';
 import { Devices, SignOut } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
@@ -64,6 +65,7 @@ function Content({ dialog }: { dialog: Dialog }) {
   if (typeof dialog === 'string') return h(VIEWS[dialog], {});
   if ('group' in dialog) return <UserGroupCard which={dialog.group} />;
   if ('scheduleOf' in dialog) return <Schedule group={dialog.scheduleOf} />;
+  if ('coverOf' in dialog) return <Cover group={dialog.coverOf} />;
   if ('timelineOf' in dialog) return <Timeline {...dialog.timelineOf} />;
   if ('alertsOf' in dialog) return <AlertSettings {...dialog.alertsOf} />;
   return dialog.isAccount ? <Account who={dialog.person} /> : <Person who={dialog.person} />;

@@ -4,11 +4,14 @@ import { useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/api/queries';
 import { DEFAULT_FALLBACK_MINUTES, MAX_FALLBACK_MINUTES } from '../../chat/values/limits';
 import { fold, isConversation } from '../../chat/values/names';
+import type { OnCallRow } from '../../chat/values/schedules';
+import { whoOf } from '../../client/text/names';
 import { counted } from '../../lib/format';
 import { setUrgent } from '../../ui/reach';
 import { idOrName } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 import { focusInput } from '../core/focus';
+import { showPanel } from '../view/panel';
 import { Button, Field, Form, type Outcome, Select } from './controls';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { Directory, personSummary } from './people';
@@ -69,6 +72,7 @@ export function UserGroupCard({ which }: { which: number | string }) {
   const { chat, me } = useDialogContext();
   const { rows, refusal } = useRows('groups', {});
   const group = rows?.find(({ id, name }) => id === which || fold(name) === fold(String(which)));
+  const [onCall] = useRows('on-call', group && { group: group.name }).rows ?? [];
   if (!rows || !group)
     return <Placeholder refusal={rows ? 'This group does not exist, or you cannot see it.' : refusal} />;
   const { name, members, managers } = group;
@@ -88,7 +92,8 @@ export function UserGroupCard({ which }: { which: number | string }) {
   return (
     <>
       <DialogHeader icon="people" title={`@${name}`} detail={counted(members.length, 'member')} />
-      <Members group={group} />
+      <Members group={group} isScheduled={onCall?.rotation !== undefined} />
+      {onCall && <ScheduleLinks {...onCall} />}
       {members.length > 0 && (
         <Group>
           {members.some(({ person }) => person === chat.model.person) && (
@@ -122,10 +127,35 @@ export function UserGroupCard({ which }: { which: number | string }) {
   );
 }
 
+/** Leads to a group's shifts on the On call screen, and those who manage the group to its schedule. */
+function ScheduleLinks({ group, rotation, mayManage }: OnCallRow) {
+  const { chat } = useDialogContext();
+  const named = useNames();
+  if (!rotation && !mayManage) return null;
+  const people = rotation?.people.map((one) => named(whoOf(one))).join(', ');
+  return (
+    <Group title="Schedule" hint={rotation ? 'The only member of this group is whoever is on call.' : false}>
+      {mayManage && (
+        <DialogLink
+          to={{ scheduleOf: group }}
+          icon="clock"
+          title={rotation ? 'Edit the schedule' : 'Add a schedule'}
+          detail={people ?? 'Its people take turns at being on call'}
+        />
+      )}
+      {rotation && (
+        <button type="button" class="entry onward" onClick={() => showPanel(chat, 'on-call')}>
+          Show the shifts
+        </button>
+      )}
+    </Group>
+  );
+}
+
 /**
  * Lists a group's members. For each member whom a message in the current room would not notify, it shows the reason.
  */
-function Members({ group }: { group: UserGroup }) {
+function Members({ group, isScheduled }: { group: UserGroup; isScheduled: boolean }) {
   const { model } = useDialogContext().chat;
   const args = { room: idOrName(model, model.current.name), nicks: [group.name] };
   const { rows: missed = [] } = useRows('unreachable', { ...args, urgent: false });
@@ -135,7 +165,7 @@ function Members({ group }: { group: UserGroup }) {
     if (urgent) return { tags: ['cannot be reached'], detail: OBSTACLES[urgent], isOutside: urgent === 'outside' };
     return { detail: usual && `${OBSTACLES[usual]}, but urgent messages get through` };
   };
-  return <People group={group} as="members" mayChange={group.mayManage} problemOf={problemOf} />;
+  return <People group={group} as="members" mayChange={group.mayManage && !isScheduled} problemOf={problemOf} />;
 }
 
 interface PeopleProps {
@@ -147,7 +177,10 @@ interface PeopleProps {
 
 const TEXTS = {
   members: { title: 'Members', empty: 'Nobody is in this group yet.' },
-  managers: { title: 'Managers', hint: 'Besides admins, they can change the members. A scheduling bot can be one.' },
+  managers: {
+    title: 'Managers',
+    hint: 'Besides admins, they can change the members and the schedule. A scheduling bot can be one.',
+  },
 };
 
 function People({ group, as: role, mayChange, problemOf }: PeopleProps) {
@@ -161,7 +194,7 @@ function People({ group, as: role, mayChange, problemOf }: PeopleProps) {
       Add {role}
     </button>
   );
-  if (isAdding)
+  if (isAdding && mayChange)
     return (
       <section aria-label={`Add ${role}`}>
         <h3>Add {role}</h3>

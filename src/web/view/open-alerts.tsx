@@ -1,82 +1,250 @@
-/** The list of the room's open alerts, the most severe first. Loaded lazily. */
+/** The list of open alerts, of one room or of all, with those that nobody owns first. Loaded lazily. */
 
 import type { RenderableProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { queryOf } from '../../chat/api/queries';
+import { acknowledgementOf } from '../../chat/values/acknowledgement';
+import { colorOfAlert } from '../../chat/values/alerts';
+import { roomLabel } from '../../chat/values/names';
+import type { OpenAlertRow } from '../../chat/values/schedules';
+import { namedLabel, nameOf, whoOf } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { counted } from '../../lib/format';
-import { alertView, type OpenAlert } from '../../ui/cards';
-import { goToPlace } from '../../ui/goto';
+import { counted, formatDuration } from '../../lib/format';
+import type { OpenAlert } from '../../ui/cards';
+import { goToMessage } from '../../ui/goto';
+import type { ChatModel } from '../../ui/model';
 import { idOrName } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 import { focusRoom } from '../core/focus';
+import { Icon } from '../core/icon';
 import { sentence } from '../core/notice-text';
-import { ResolveButton, State } from './cards';
+import { addStyles } from '../core/styles';
+import styles from '../styles/on-call.css';
 import { momentOf } from './day';
+import { opensMenu } from './menu';
 import { Empty } from './message-card';
+import { formatHandover } from './shift-times';
+import { SNOOZE_LENGTHS } from './snooze-lengths';
+import { useLiveRows } from './use-live-rows';
+import { useSteadyList } from './use-steady-list';
 import { useSubscription } from './use-subscription';
 
+addStyles(styles);
+
+/** The headings of the list's sections, in their order. */
+const SECTIONS = {
+  paging: 'Paging you',
+  unowned: 'Nobody owns these',
+  own: 'You own these',
+  acknowledged: 'Others own these',
+  snoozed: 'Snoozed',
+  quiet: 'These page nobody',
+};
+const MOVED = 'The list moved just as you pressed, so nothing was done.';
+
+const keyOf = ({ room, index }: OpenAlertRow) => `${index} ${room}`;
+
+/** The content of the panel that lists the current room's alerts. */
 export function OpenAlerts({ chat }: { chat: Chat }) {
-  const { openAlerts } = chat.model;
-  // Only one card lists its alerts at a time, because a session has a limited number of subscriptions.
-  const [expanded, setExpanded] = useState(0);
+  const { model } = chat;
+  const { rows, refusal } = useLiveRows(chat, 'open-alerts', { room: idOrName(model, model.current.name) });
+  const shown = refusal ? model.openAlerts.map((card) => rowOfCard(model, card)) : rows;
   return (
     <div class="cards">
-      {openAlerts.length === 0 && (
-        <Empty icon="check" title="Nothing is firing">
-          All alerts of this room are resolved.
-        </Empty>
-      )}
-      <ul>
-        {openAlerts.map((row) => {
-          const isExpanded = row.firing > 1 && row.index === expanded;
-          return (
-            <Row key={row.index} chat={chat} row={row}>
-              {row.firing > 1 && (
-                <button
-                  type="button"
-                  class="link"
-                  aria-expanded={isExpanded}
-                  onClick={() => setExpanded(isExpanded ? 0 : row.index)}
-                >
-                  {isExpanded ? 'Hide' : 'Show'} {counted(row.firing, 'alert')}
-                </button>
-              )}
-              {isExpanded && <AlertsOfCard chat={chat} index={row.index} />}
-            </Row>
-          );
-        })}
-      </ul>
+      {shown ? <AlertList chat={chat} rows={shown} isOfOneRoom /> : <p class="empty">Loading…</p>}
     </div>
   );
 }
 
-function Row({ chat, row, children }: RenderableProps<{ chat: Chat; row: OpenAlert }>) {
-  const { model, navigation } = chat;
-  const { index, title, severity, stale, calling } = row;
-  const { color, notes } = alertView({ ...row, state: 'firing', total: 1 }, row, model.time);
-  const facts = [...notes.filter((note) => note !== severity), ...(calling ? ['not acknowledged'] : [])];
-  const show = () => {
-    if (navigation.coversRoom) focusRoom();
-    navigation.beforeJump(model.current.name);
-    chat.act((now) => goToPlace(now, `#${index}`));
+/** Makes a row from what servers of 0.5.0 tell about a card, which has no owner and no revision. */
+function rowOfCard({ current }: ChatModel, card: OpenAlert): OpenAlertRow {
+  const state = card.calling ? 'unowned' : 'quiet';
+  const rights = { mayRespond: !current.preview, mustJoin: false };
+  return { ...card, ...rights, room: current.name, sender: '', state, pagesMe: false, revision: 0 };
+}
+
+interface ListProps {
+  readonly chat: Chat;
+  readonly rows: readonly OpenAlertRow[];
+  readonly isOfOneRoom?: boolean;
+}
+
+export function AlertList({ chat, rows, isOfOneRoom }: ListProps) {
+  const { list, isTooSoon } = useSteadyList();
+  // Only one card lists its alerts at a time, because a session has a limited number of subscriptions.
+  const [expanded, setExpanded] = useState('');
+  const onClickCapture = (event: MouseEvent) => {
+    if (!(event.target as Element).closest('.responses > button') || !isTooSoon(event)) return;
+    event.stopPropagation();
+    if (event.detail === 1) chat.toasts.add(MOVED);
   };
+  const sections = Object.entries(SECTIONS).map(([name, heading]) => {
+    return { name, heading, rows: rows.filter((row) => sectionOf(row, chat.model.person) === name) };
+  });
+  const more = rows.at(-1)?.more;
+  // All sections are one list, so that a row keeps its element, and with it the focus, when it moves to another section.
   return (
-    <li class={`framed ${stale ? 'stale' : 'firing'}`} data-color={color}>
-      <button type="button" class="card item" onClick={show}>
-        <bdi class="card-title">{sanitizeLine(title)}</bdi>
-        <State color={color} word={severity} />
-        <small>{facts.join(' · ')}</small>
-      </button>
-      <ResolveButton chat={chat} index={index} title={title} />
-      {children}
-    </li>
+    <>
+      {rows.length === 0 && (
+        <Empty icon="check" title="Nothing is firing">
+          All alerts {isOfOneRoom ? 'of this room' : 'in the rooms that you can read'} are resolved.
+        </Empty>
+      )}
+      <ul class="alert-list" aria-label="Open alerts" ref={list} onClickCapture={onClickCapture}>
+        {sections.flatMap((section) =>
+          section.rows.map((row, at) => {
+            const key = keyOf(row);
+            const isExpanded = row.firing > 1 && key === expanded;
+            return (
+              <li key={key} data-section={section.name}>
+                {at === 0 && <SectionHeading chat={chat} {...section} />}
+                <Row chat={chat} row={row} hasRoom={!isOfOneRoom}>
+                  {row.firing > 1 && (
+                    <button
+                      type="button"
+                      class="expand"
+                      aria-expanded={isExpanded}
+                      onClick={() => setExpanded(isExpanded ? '' : key)}
+                    >
+                      {counted(row.firing, 'alert')} <Icon name="next" />
+                    </button>
+                  )}
+                </Row>
+                {isExpanded && <AlertsOfCard chat={chat} row={row} />}
+              </li>
+            );
+          }),
+        )}
+      </ul>
+      {more && <p class="empty">{counted(more, 'more card')} did not fit in this list. Their rooms show them.</p>}
+    </>
   );
 }
 
-function AlertsOfCard({ chat, index }: { chat: Chat; index: number }) {
+function sectionOf({ pagesMe, state, owner }: OpenAlertRow, person: number): keyof typeof SECTIONS {
+  if (pagesMe) return 'paging';
+  return state === 'acknowledged' && owner?.person === person ? 'own' : state;
+}
+
+function SectionHeading({ chat, name, heading, rows }: ListProps & { name: string; heading: string }) {
+  const acknowledgeAll = ({ detail }: MouseEvent) =>
+    detail < 2 && respond(chat, 'acknowledged', rows, (row) => acknowledgementOf(row, row.revision));
+  return (
+    <div class="section">
+      <h3 aria-level={2}>
+        {heading} <b class="count">{rows.length}</b>
+      </h3>
+      {name === 'paging' && rows.length > 1 && (
+        <button type="button" class="primary danger" onClick={acknowledgeAll}>
+          Acknowledge all {rows.length}
+        </button>
+      )}
+    </div>
+  );
+}
+
+function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row: OpenAlertRow; hasRoom: boolean }>) {
   const { model } = chat;
-  const answer = useSubscription(chat, queryOf('alerts', { room: idOrName(model, model.current.name), index }));
+  const facts = [formatDuration(model.time - row.since), hasRoom && namedLabel(model.profiles, row.room)];
+  return (
+    <div class="open-alert" data-key={keyOf(row)} data-color={colorOfAlert({ ...row, state: 'firing' })}>
+      <div class="about">
+        <button type="button" class="card" title="Show its card" onClick={() => showCard(chat, row)}>
+          <bdi>{sanitizeLine(row.title)}</bdi>
+        </button>
+        <small>
+          <b>{row.severity}</b> ·{' '}
+          <bdi>{sanitizeLine([...facts, formatState(model, row)].filter(Boolean).join(' · '))}</bdi> {children}
+        </small>
+      </div>
+      <div class="responses">
+        <Responses chat={chat} row={row} />
+      </div>
+    </div>
+  );
+}
+
+function formatState({ profiles, time }: ChatModel, { state, owner, until }: OpenAlertRow): string {
+  if (state === 'quiet') return '';
+  if (state === 'unowned') return 'not acknowledged';
+  const by = owner ? ` by ${nameOf(profiles, whoOf(owner))}` : '';
+  return `${state}${by}${state === 'snoozed' && until ? ` until ${formatHandover(until, time)}` : ''}`;
+}
+
+/** A row's buttons. Each kind has a column of its own, so that none moves into the place of one that disappears. */
+function Responses({ chat, row }: { chat: Chat; row: OpenAlertRow }) {
+  const { room, index, revision, state } = row;
+  const title = sanitizeLine(row.title);
+  if (row.mustJoin)
+    return (
+      <button key="join" type="button" class="join" onClick={() => chat.open(room)}>
+        Join {sanitizeLine(roomLabel(room))} to respond
+      </button>
+    );
+  if (!row.mayRespond) return null;
+  // The menu keeps the revision that was shown when it opened, so it covers no alert that joins the card behind it.
+  const snooze = (minutes: number) => () =>
+    respond(chat, minutes > 0 ? 'snoozed' : 'woken', [row], () => ({ type: 'snooze', room, index, minutes, revision }));
+  const lengths = () => [
+    ...SNOOZE_LENGTHS.map(
+      ([minutes, length]) => ({ icon: 'moon', label: `For ${length}`, act: snooze(minutes) }) as const,
+    ),
+    ...(state === 'snoozed' ? [{ icon: 'bell', label: 'End the snooze', act: snooze(0) } as const] : []),
+  ];
+  const button = (label: string, style: string, onClick: (event: Event) => void) => (
+    <button key={label} type="button" class={style} aria-label={`${label}: ${title}`} onClick={onClick}>
+      {label}
+    </button>
+  );
+  const acknowledge = () => respond(chat, 'acknowledged', [row], () => acknowledgementOf(row, revision));
+  const resolve = () => respond(chat, 'resolved', [row], () => ({ type: 'resolve-alert', room, index }));
+  return (
+    <>
+      {state === 'unowned' && button('Acknowledge', row.pagesMe ? 'take primary danger' : 'take', acknowledge)}
+      {state !== 'quiet' && revision > 0 && button('Snooze', 'later', opensMenu(chat, `Snooze: ${title}`, lengths))}
+      {button('Resolve', 'end', resolve)}
+    </>
+  );
+}
+
+const OUTCOMES = {
+  acknowledged: ['Acknowledged', 'Not acknowledged'],
+  snoozed: ['Snoozed', 'Not snoozed'],
+  woken: ['No longer snoozed', 'Still snoozed'],
+  resolved: ['Resolved', 'Not resolved'],
+};
+
+/** Sends a command for each row and says what came of it, because the rows may move out of view. A failure stays on screen. */
+async function respond(
+  { requests, toasts }: Chat,
+  outcome: keyof typeof OUTCOMES,
+  rows: readonly OpenAlertRow[],
+  commandFor: (row: OpenAlertRow) => Parameters<Chat['requests']['post']>[0],
+): Promise<void> {
+  const [done, failed] = OUTCOMES[outcome];
+  const replies = await Promise.all(rows.map((row) => requests.post(commandFor(row))));
+  const named = (some: readonly OpenAlertRow[]) => (some.length > 1 ? `${some.length} alerts` : some[0]?.title);
+  const refused = rows.filter((_, at) => replies[at]?.type === 'error');
+  const error = replies.find((reply) => reply.type === 'error');
+  if (error)
+    toasts.add(sanitizeLine(`${failed}: ${named(refused)}. ${sentence(error.message)}`), true, 'until dismissed');
+  else toasts.add(sanitizeLine(`${done}: ${named(rows)}`));
+}
+
+/** Jumps to a row's card. Its message is fetched first, because only a link can lead into a room that the user is not in. */
+async function showCard(chat: Chat, { room, index }: OpenAlertRow): Promise<void> {
+  const page = await chat.requests.sendQuery({ type: 'history', room, before: index + 1, limit: 1 });
+  if (page.type === 'error') return chat.toasts.add(sentence(page.message), true);
+  const message = page.messages.find((one) => one.type === 'message');
+  if (!message) return;
+  if (chat.navigation.coversRoom) focusRoom();
+  chat.navigation.beforeJump(chat.model.current.name);
+  chat.act((model) => goToMessage(model, message));
+}
+
+function AlertsOfCard({ chat, row: { room, index } }: { chat: Chat; row: OpenAlertRow }) {
+  const { model } = chat;
+  const answer = useSubscription(chat, queryOf('alerts', { room: idOrName(model, room), index }));
   // Memoize the list, because a flood of alerts can have thousands of rows, and the panel is rendered every second.
   return useMemo(() => {
     if (answer?.what !== 'alerts') return <p class="muted">Loading…</p>;

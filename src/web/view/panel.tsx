@@ -4,8 +4,7 @@ import type { ComponentChildren } from 'preact';
 import type { Chat } from '../core/chat';
 import { focusRoom, focusSoon, onArrows } from '../core/focus';
 import { IconButton } from '../core/icon';
-import type { Panel as PanelLayer } from '../core/navigation';
-import { screenSize } from '../core/screen';
+import { isBesideRoom, type Panel as PanelLayer } from '../core/navigation';
 import { EscalationBanner } from './urgent';
 
 export function showPanel(chat: Chat, type: PanelLayer['type']): void {
@@ -31,7 +30,7 @@ interface PanelProps {
 }
 
 export function Panel({ chat, title, note, action, children }: PanelProps) {
-  const isBeside = screenSize() === 'wide';
+  const isBeside = isBesideRoom(chat.navigation.panel);
   const onKeyDown = (event: KeyboardEvent) =>
     (event.target as Element).matches('h2, .card') && onArrows(event, '.card');
   return (

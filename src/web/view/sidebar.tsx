@@ -1,9 +1,11 @@
-/** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the switcher and the settings. */
+/** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the On call screen, the switcher and the settings. */
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { queryOf } from '../../chat/api/queries';
 import { isConversation } from '../../chat/values/names';
 import { countsOf } from '../../ui/attention';
+import { currentEscalation } from '../../ui/escalations';
 import { inboxCount } from '../../ui/inbox';
 import { firstLoggedEntry } from '../../ui/messages';
 import type { ChatModel } from '../../ui/model';
@@ -23,6 +25,7 @@ import { showPanel } from './panel';
 import { findPerson } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
+import { useSubscription } from './use-subscription';
 
 /** How many rooms the sidebar draws until the first messages are shown, because drawing hundreds would delay them. */
 const ROOMS_AT_FIRST = 25;
@@ -106,6 +109,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <span>Inbox</span>
           {waiting > 0 && <b class="waiting">{waiting}</b>}
         </button>
+        <OnCallEntry chat={chat} />
       </div>
       <Scroller>
         {favourites.length > 0 && <Section chat={chat} title="Favourites" rooms={favourites} />}
@@ -144,15 +148,41 @@ export function Sidebar({ chat }: { chat: Chat }) {
   );
 }
 
+/** The button for the On call screen, with the number of cards that page the user. A guest sees it only while alerts fire. */
+function OnCallEntry({ chat }: { chat: Chat }) {
+  const { model, navigation } = chat;
+  // Subscribe only during a page, so that the servers do not keep the list of all alerts up to date for every open tab.
+  const answer = useSubscription(chat, currentEscalation(model) && queryOf('open-alerts'));
+  const paging = answer?.what === 'open-alerts' ? answer.rows.filter(({ pagesMe }) => pagesMe).length : 0;
+  if (isGuest(chat) && model.alertRooms.length === 0) return null;
+  return (
+    <button
+      type="button"
+      class="item"
+      aria-current={navigation.panel === 'on-call'}
+      onClick={() => showPanel(chat, 'on-call')}
+    >
+      <Icon name="alert" />
+      <span>On call</span>
+      {paging > 0 && (
+        <b class="waiting">
+          {paging}
+          <span class="sr-only"> paging you</span>
+        </b>
+      )}
+    </button>
+  );
+}
+
 /**
- * A collapsible section of the sidebar. When collapsed, it still lists the current room and rooms with mentions, and
- * its heading shows the number of unread messages in the others.
+ * A collapsible section of the sidebar. When collapsed, it still lists the current room and rooms with mentions or
+ * unowned alerts, and its heading shows the number of unread messages in the others.
  */
 function Section(props: { chat: Chat; title: string; rooms: readonly RoomModel[]; children?: ComponentChildren }) {
   const { chat, title, rooms, children } = props;
   const [isOpen, setOpen] = useState(() => !load(`collapsed ${title}`));
   const items = rooms.map((room) => itemProps(chat, room));
-  const isListed = (item: ReturnType<typeof itemProps>) => isOpen || item.isCurrent || item.mentions > 0;
+  const isListed = (item: ReturnType<typeof itemProps>) => isOpen || item.isCurrent || item.mentions + item.unowned > 0;
   const toggle = () => {
     save(`collapsed ${title}`, isOpen);
     setOpen(!isOpen);
@@ -233,14 +263,39 @@ function useHasStarted({ current }: ChatModel): boolean {
 function itemProps(chat: Chat, room: RoomModel) {
   const { name, isPrivate, level, draft } = room;
   const { unread, mentions } = countsOf(room);
-  const isCurrent = room.key === chat.model.current.key;
+  const isCurrent = room.key === chat.model.current.key && chat.navigation.panel !== 'on-call';
+  const { firing = 0, unowned = 0 } = chat.model.alertRooms.find((one) => one.room === name) ?? {};
   const hasDraft = !isCurrent && draft !== '';
   const isOnline = isConversation(name) ? findPerson(chat.model, name.slice(1))?.online : undefined;
-  return { chat, name, isPrivate, isOnline, unread, mentions, isCurrent, isMuted: level === 'muted', hasDraft };
+  return {
+    chat,
+    name,
+    isPrivate,
+    isOnline,
+    unread,
+    mentions,
+    isCurrent,
+    isMuted: level === 'muted',
+    hasDraft,
+    firing,
+    unowned,
+  };
 }
 
 class RoomItem extends Pure<ReturnType<typeof itemProps>> {
-  render({ chat, name, isPrivate, isOnline, unread, mentions, isCurrent, isMuted, hasDraft }: this['props']) {
+  render({
+    chat,
+    name,
+    isPrivate,
+    isOnline,
+    unread,
+    mentions,
+    isCurrent,
+    isMuted,
+    hasDraft,
+    firing,
+    unowned,
+  }: this['props']) {
     return (
       <li>
         <button
@@ -252,6 +307,13 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
           <RoomName name={name} isPrivate={isPrivate} isOnline={isOnline} />
           {hasDraft && <Icon name="edit" label="has a draft" />}
           {isMuted && <Icon name="bell-off" label="muted" />}
+          {firing > 0 && (
+            <b class={unowned > 0 ? 'alert-mark unowned' : 'alert-mark'}>
+              <Icon name="alert" />
+              {unowned || firing}
+              <span class="sr-only"> {unowned > 0 ? 'not acknowledged' : 'firing'}</span>
+            </b>
+          )}
           <Count unread={unread} mentions={mentions} />
         </button>
       </li>

@@ -163,6 +163,7 @@ function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string
   const { name } = model.current;
   const choices: readonly Choice[] = [
     { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
+    { icon: 'alert', label: 'On call', act: () => showPanel(chat, 'on-call') },
     { icon: 'check', label: 'Mark all read', act: () => chat.act(markEverythingRead) },
     ...dialogChoices(chat, 'rooms', 'new-room'),
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
