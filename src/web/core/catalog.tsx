@@ -24,6 +24,7 @@ export const DIALOGS = {
   bots: { title: 'Bots and webhooks', icon: 'bot' },
   locks: { title: 'Locks', icon: 'key' },
   admin: { title: 'Administration', icon: 'key' },
+  'paging-setup': { title: 'Set up paging', icon: 'bell' },
   accounts: { title: 'Manage people', icon: 'people' },
   branding: { title: 'Chat name and icon', icon: 'settings' },
   servers: { title: 'Servers and backups', icon: 'server' },
@@ -52,7 +53,7 @@ export function titleOf(dialog: Dialog): string {
 }
 
 /** The dialogs that belong to the admin page, and are offered only to admins. */
-export const ADMIN_PAGES = ['accounts', 'join-links', 'servers', 'audit', 'branding'] as const;
+export const ADMIN_PAGES = ['paging-setup', 'accounts', 'join-links', 'servers', 'audit', 'branding'] as const;
 
 /** Whether the user is a guest. */
 export function isGuest({ model }: Chat): boolean {

@@ -18,6 +18,7 @@ import { Invite } from './invite';
 import { JoinLinks } from './join-links';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
+import { PagingSetup } from './paging-setup';
 import { Accounts, People } from './people';
 import { Account, Person } from './person';
 import { Branding } from './pictures';
@@ -51,6 +52,7 @@ const VIEWS = {
   bots: Bots,
   locks: Locks,
   admin: Admin,
+  'paging-setup': PagingSetup,
   accounts: Accounts,
   branding: Branding,
   servers: Servers,
