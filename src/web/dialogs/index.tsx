@@ -19,6 +19,7 @@ import { Invite } from './invite';
 import { JoinLinks } from './join-links';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
+import { PagingSetup } from './paging-setup';
 import { Accounts, People } from './people';
 import { Account, Person } from './person';
 import { Branding } from './pictures';
@@ -53,6 +54,7 @@ const VIEWS = {
   bots: Bots,
   locks: Locks,
   admin: Admin,
+  'paging-setup': PagingSetup,
   accounts: Accounts,
   branding: Branding,
   servers: Servers,
