@@ -8,10 +8,12 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
 import { busyDay } from '../test/e2e/busy-day';
+import { busyNight } from '../test/e2e/busy-night';
 import { launchBrowser } from '../test/support/harness/browser';
 import { Cluster } from '../test/support/harness/cluster';
 import type { JsonClient } from '../test/support/harness/json-client';
 import { freePorts } from '../test/support/harness/ports';
+import { closeAll } from '../test/support/harness/programs';
 
 const SIZES = {
   web: { viewport: { width: 1440, height: 900 } },
@@ -72,6 +74,7 @@ export async function shootWebApp(folder: string): Promise<void> {
   const [cluster, browser] = await Promise.all([Cluster.create({ servers: 1 }), launchBrowser()]);
   try {
     await shootInbox(browser, folder);
+    await shootOnCall(browser, folder);
     const visit = await livedIn(cluster, browser);
     for (const [name, size] of Object.entries(SIZES)) {
       const page = await visit(size);
@@ -103,6 +106,26 @@ async function shootInbox(browser: Browser, folder: string): Promise<void> {
     writeFileSync(path.join(folder, 'web-inbox.webp'), await pictureOf(page));
     await page.close();
   } finally {
+    await cluster.stop();
+  }
+}
+
+/** Takes the picture of the On call screen, as Maya sees it when she is paged during a bad night. */
+export async function shootOnCall(browser: Browser, folder: string): Promise<void> {
+  const cluster = await Cluster.create({ servers: 1 });
+  try {
+    const setClock = cluster.fastClock(1, false);
+    setClock(-4 * MINUTE_MS);
+    cluster.startAll();
+    const port = await freePorts(1);
+    await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);
+    const page = await openLaunch(browser, port, (await busyNight(cluster, port)).maya, SIZES.web);
+    await page.getByRole('button', { name: /^On call/ }).dispatchEvent('click');
+    await page.locator('.weeks').first().waitFor();
+    writeFileSync(path.join(folder, 'web-on-call.webp'), await pictureOf(page));
+    await page.close();
+  } finally {
+    await closeAll();
     await cluster.stop();
   }
 }

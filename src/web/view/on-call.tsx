@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { OnCallRow } from '../../chat/values/schedules';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { ChatModel } from '../../ui/model';
-import { isGuest } from '../core/catalog';
+import { DialogButton, isGuest } from '../core/catalog';
 import type { Chat } from '../core/chat';
 import { Icon } from '../core/icon';
 import { screenSize } from '../core/screen';
@@ -68,7 +68,7 @@ export function OnCall({ chat }: { chat: Chat }) {
                 <button type="button" onClick={() => chat.show({ scheduleOf: '' })}>
                   New schedule
                 </button>
-                {/*SETUP*/}
+                <DialogButton chat={chat} to="paging-setup" />
               </div>
             )}
           </div>
@@ -118,7 +118,7 @@ function NothingSetUp({ chat, isAdmin }: { chat: Chat; isAdmin: boolean }) {
         <b>Nobody is on call yet.</b>{' '}
         {isAdmin ? 'Set up a schedule, and a webhook whose alerts page it.' : 'An admin can set up a schedule here.'}
       </p>
-      {/*SETUP2*/}
+      <DialogButton chat={chat} to="paging-setup" class="primary" />
     </div>
   );
 }

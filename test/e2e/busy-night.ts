@@ -1,0 +1,108 @@
+/**
+ * Test data for a user, Maya, who is on call during a bad night: two schedules, and 30 alerts in the form in which Alertmanager sends
+ * them. Three of the alerts page Maya.
+ */
+import type { Command } from '../../src/chat/api/commands';
+import { DAY_MS, HOUR_MS } from '../../src/chat/values/limits';
+import { type Cluster, synod } from '../support/harness/cluster';
+import { closedLater } from '../support/harness/programs';
+import { openSession } from '../support/harness/session';
+
+type Alert = readonly [name: string, summary: string, instances?: number];
+
+const PAGING_MAYA: readonly Alert[] = [
+  ['CheckoutErrorRate', '7 % of checkouts fail with 502', 3],
+  ['PaymentQueueStalled', 'No payment was processed for 10 minutes'],
+  ['ApiLatencyHigh', 'The slowest 1 % of requests take 4.2 s', 2],
+];
+const TAKEN: readonly Alert[] = [
+  ['KubePodCrashLooping', 'search-indexer restarts every two minutes', 4],
+  ['CertificateExpiresSoon', 'The certificate of shop.example.org expires in 6 days'],
+];
+const OF_DATABASES: readonly Alert[] = [
+  ['PostgresReplicationLag', 'The replica is 14 minutes behind', 2],
+  ['DiskFull', 'The disk is 97 % full'],
+  ['PostgresTooManyConnections', '480 of 500 connections are in use'],
+];
+const WARNINGS: readonly Alert[] = [
+  ...['NodeClockSkewDetected', 'NodeMemoryHighUtilization', 'NodeFilesystemSpaceFillingUp', 'NodeNetworkReceiveErrs'],
+  ...['KubeJobFailed', 'KubeHpaMaxedOut', 'KubeDeploymentReplicasMismatch', 'KubePersistentVolumeFillingUp'],
+  ...['CPUThrottlingHigh', 'TargetDown', 'PrometheusRuleFailures', 'EtcdHighFsyncDurations', 'KafkaConsumerLag'],
+  ...['RedisEvictingKeys', 'NginxHighHttp4xxErrorRate', 'BackupOlderThanADay', 'SmtpQueueGrowing', 'DnsProbeSlow'],
+  ...['CdnHitRateLow', 'NodeSystemdServiceFailed', 'LokiRequestErrors', 'RabbitmqUnackedMessages'],
+].map((name) => [name, 'The threshold was exceeded for 15 minutes']);
+
+/** Sends one group of firing alerts to a webhook's address. */
+export async function fire(hook: string, [alertname, summary, instances = 1]: Alert, severity = 'critical') {
+  const alerts = Array.from({ length: instances }, (_, at) => ({
+    status: 'firing',
+    labels: { alertname, instance: `node${at + 1}.example.org:9100`, severity },
+    annotations: { summary },
+    startsAt: new Date().toISOString(),
+    generatorURL: 'https://prometheus.example.org/graph',
+    fingerprint: `${alertname}${at}`,
+  }));
+  const body = JSON.stringify({
+    ...{ version: '4', receiver: 'chat', status: 'firing', groupKey: `{}:{alertname="${alertname}"}`, alerts },
+    ...{ groupLabels: { alertname }, commonLabels: { alertname, severity }, commonAnnotations: { summary } },
+  });
+  const response = await fetch(hook, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+  if (!response.ok) throw new Error(`${alertname} was refused: ${await response.text()}`);
+}
+
+/**
+ * Plays the night on a cluster whose gateway serves the web at `port`.
+ * @param beforePages runs before the alerts that page Maya are sent
+ * @returns Maya's client, a session of the admin Lena, and the address of the webhook that pages Maya
+ */
+export async function busyNight(cluster: Cluster, port: number, beforePages?: () => Promise<void>) {
+  const [maya, ...others] = ['maya', 'ada', 'jonas', 'priya'].map((nick) => cluster.client(nick));
+  if (!maya) throw new Error('no clients');
+  const { session: lena } = closedLater(openSession(cluster.config, 1, { nick: 'lena' }));
+  const post = async (command: Command) => {
+    const reply = await lena.post(command);
+    if (reply?.type !== 'ack') throw new Error(`${command.type} was refused: ${JSON.stringify(reply)}`);
+  };
+  await Promise.all([...[maya, ...others].map((one) => one.joined()), post({ type: 'join', room: 'lobby' })]);
+  await synod(['people', 'role', 'maya', 'admin', '--config', cluster.config]);
+  await synod(['people', 'role', 'lena', 'admin', '--config', cluster.config]);
+
+  const handover = (days: number) => `${new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10)}T09:00`;
+  const schedule = { type: 'set-schedule', timeZone: 'Europe/Berlin' } as const;
+  await post({ ...schedule, group: 'oncall', nicks: ['ada', 'jonas', 'maya'], present: 'maya', start: handover(3) });
+  await post({
+    ...schedule,
+    group: 'dba',
+    nicks: ['lena', 'maya', 'priya'],
+    present: 'priya',
+    days: 3,
+    start: handover(2),
+  });
+  const [from, to] = [0, 30].map((hours) => new Date(Date.now() + 5 * DAY_MS + hours * HOUR_MS).toISOString());
+  await post({ type: 'add-override', group: 'oncall', nick: 'maya', from, to });
+
+  const hookOf = async (room: string, nick: string, group?: string) => {
+    await maya.command(`/create ${room}`);
+    await Promise.all([...others.map((one) => one.command(`/join ${room}`)), post({ type: 'join', room })]);
+    const secret = (await maya.add('webhook', nick, room)).split('/').at(-1);
+    if (group) await post({ type: 'set-alert-group', nick, group, severity: 'critical' });
+    return `http://127.0.0.1:${port}/hooks/${secret}`;
+  };
+  const platform = await hookOf('platform', 'cluster-monitor', 'oncall');
+  const databases = await hookOf('databases', 'db-monitor', 'dba');
+  const shop = await hookOf('shop', 'shop-monitor', 'oncall');
+  for (const alert of TAKEN) await fire(platform, alert);
+  for (const alert of OF_DATABASES) await fire(databases, alert);
+  for (const [at, alert] of WARNINGS.entries()) await fire(at % 4 === 0 ? databases : platform, alert, 'warning');
+  const open = (await lena.query('open-alerts')) ?? [];
+  const card = (name: string) => {
+    const { room = '', index = 0, revision = 0 } = open.find(({ title }) => title.includes(name)) ?? {};
+    return { room, index, revision };
+  };
+  await maya.command(`/ack #${card('KubePodCrashLooping').index}`, 'platform');
+  await post({ type: 'snooze', ...card('CertificateExpiresSoon'), minutes: 3 * 24 * 60 });
+  await post({ type: 'acknowledge-alerts', ...card('DiskFull') });
+  await beforePages?.();
+  for (const alert of PAGING_MAYA) await fire(shop, alert);
+  return { maya, lena, shop };
+}
