@@ -71,6 +71,7 @@ testPage(
     await sees(ann, /Not acknowledged: message 7 has changed/, '.toasts');
     await press(card, 'Acknowledge');
     await sees(ann, /acknowledged by ann/);
+    await press(card, 'Details');
     await press(card, 'Snooze: Disk full');
     await press(ann, 'For 4 hours');
     await sees(ann, /snoozed by ann until/);
@@ -81,6 +82,7 @@ testPage(
     await ann.locator('dialog .entry', { hasText: 'waits until' }).nth(1).waitFor();
     await inspect(ann, 'timeline');
     await press(ann.locator('dialog'), 'Close');
+    await press(card, 'Details');
     await say(ann, '/timeline #9');
     await sees(ann, 'below the severity at which its sender pages', 'dialog');
     await press(ann.locator('dialog'), 'Close');

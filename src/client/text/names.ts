@@ -104,30 +104,35 @@ export function withEventNames(profiles: Profiles, event: RoomEvent & { by?: str
 /** Max paged people who are listed by name in the status of an urgent message. */
 const MAX_NAMED_RECIPIENTS = 3;
 
+type Paging = Pick<MessageEvent, 'urgent' | 'urgency' | 'deleted' | 'alert'>;
+
 /**
  * The status line of an urgent message, such as who has acknowledged it. '' for an ordinary message, and for an alert
  * that paged only during an earlier firing.
  */
-export function urgencyText(
-  profiles: Profiles,
-  message: Pick<MessageEvent, 'urgent' | 'urgency' | 'deleted' | 'alert'>,
-  now: number,
-): string {
-  const { urgent, urgency, deleted, alert } = message;
-  if (deleted || !urgency) return urgent && !deleted ? 'urgent' : '';
+export function urgencyText(profiles: Profiles, message: Paging, now: number): string {
+  if (message.deleted) return '';
+  if (!message.urgency) return message.urgent ? 'urgent' : '';
+  const text = pagingText(profiles, message, now);
+  return text && `urgent · ${text}`;
+}
+
+/** Who owns a message that pages, or for whom it waits; '' if it has not paged. */
+export function pagingText(profiles: Profiles, { urgency, alert }: Paging, now: number): string {
+  if (!urgency) return '';
   const { state, called = [], byPerson, nick, time, until, dueAt, carrier, revision } = urgency;
   // An alert that fires again reuses its card. Under the rules of 0.5.0, which have no revisions, it then lost its owner.
   if (alert?.state === 'firing' && (state === 'resolved' || (byPerson && !revision && time < alert.since))) return '';
   const momentOf = (at: number) => (isSameDay(at, now) ? clockOf(at) : dateTimeOf(at));
   const owner = byPerson && nameOf(profiles, { nick, author: byPerson });
-  if (until) return `urgent · snoozed by ${owner} until ${momentOf(until)}`;
-  if (owner) return `urgent · acknowledged by ${owner}, ${clockOrDateOf(time, now)}`;
-  if (dueAt) return `urgent · not acknowledged; pages at ${momentOf(dueAt)}`;
+  if (until) return `snoozed by ${owner} until ${momentOf(until)}`;
+  if (owner) return `acknowledged by ${owner}, ${clockOrDateOf(time, now)}`;
+  if (dueAt) return `not acknowledged; pages at ${momentOf(dueAt)}`;
   // Screens show no message numbers, so the carrier's number would not help the reader.
-  if (carrier) return "urgent · not acknowledged; part of another card's page";
+  if (carrier) return "not acknowledged; part of another card's page";
   const known = called.length <= MAX_NAMED_RECIPIENTS ? called.flatMap((person) => profiles?.of(person) ?? []) : [];
   const names = known.map((one) => nameOf(profiles, whoOf(one))).join(', ');
-  return `urgent · ${formatUrgency(urgency, known.length === called.length ? names : undefined)}`;
+  return formatUrgency(urgency, known.length === called.length ? names : undefined);
 }
 
 /** A person's status with its end; '' if they have none. */

@@ -1,14 +1,17 @@
 /** Draws the cards of a message (ADR 83), and the state and buttons of an alert (ADR 84). Loaded lazily. */
 
 import type { RenderableProps } from 'preact';
-import { revisionOf } from '../../chat/values/acknowledgement';
+import { useContext, useEffect, useRef } from 'preact/hooks';
+import { acknowledgementOf, revisionOf } from '../../chat/values/acknowledgement';
 import type { AlertStatus } from '../../chat/values/alerts';
 import type { Card, CardColor } from '../../chat/values/cards';
+import { isOpen } from '../../chat/values/urgency';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { hostOf } from '../../client/text/links';
 import { blocksOf, plainOf } from '../../client/text/markdown';
+import { pagingText } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { counted } from '../../lib/format';
 import { alertView, isTextOnly, type OpenAlert, partOf } from '../../ui/cards';
@@ -19,11 +22,11 @@ import type { Pane } from '../core/drafts';
 import { Icon, type IconName } from '../core/icon';
 import { addStyles } from '../core/styles';
 import styles from '../styles/cards.css';
+import { Profiles } from './avatar';
 import { Blocks } from './markdown';
 import { opensMenu } from './menu';
 import { showThread } from './message-menu';
 import { SNOOZE_LENGTHS } from './snooze-lengths';
-import { UrgentState } from './urgent';
 
 export { updateLinked } from '../../ui/linked-messages';
 export { LinkedMessages } from './linked-messages';
@@ -49,26 +52,24 @@ export function CardsView(props: Props) {
   const { cards = [], alert } = message;
   const toggle =
     message.type === 'message' ? () => chat.run(window({ type: 'fold', index: message.index }), pane) : undefined;
+  if (alert)
+    return (
+      <div class="text card-stack">
+        <AlertCard {...props} {...{ alert, toggle }} card={cards[0] ?? {}} />
+      </div>
+    );
   const short = cards.slice(0, SHOWN.cards).map(abridged);
-  const isLong = toggle && (alert ?? folded(message.text)) && JSON.stringify(short) !== JSON.stringify(cards);
-  const shown = isLong && !isUnfolded ? short : cards;
-  const more = isLong && (
-    <button type="button" class="link" onClick={toggle}>
-      Show {isUnfolded ? 'less' : 'more'}
-    </button>
-  );
+  const isLong = toggle && folded(message.text) && JSON.stringify(short) !== JSON.stringify(cards);
   return (
     <div class="text card-stack">
-      {shown.map((card) =>
-        alert ? (
-          <AlertCard {...props} {...{ card, alert, toggle }}>
-            {more}
-          </AlertCard>
-        ) : (
-          <PlainCard message={message} card={card} />
-        ),
+      {(isLong && !isUnfolded ? short : cards).map((card) => (
+        <PlainCard message={message} card={card} />
+      ))}
+      {isLong && (
+        <button type="button" class="link" onClick={toggle}>
+          Show {isUnfolded ? 'less' : 'more'}
+        </button>
       )}
-      {!alert && more}
       {message.edited && <small>(edited)</small>}
     </div>
   );
@@ -96,63 +97,132 @@ function PlainCard({ message, card }: { message: DisplayedMessage; card: Card })
   );
 }
 
-function AlertCard(
-  props: RenderableProps<Props & { card: Card; alert: AlertStatus; toggle: (() => void) | undefined }>,
-) {
-  const { chat, pane, message, isUnfolded, openAlert, card, alert, toggle, children } = props;
-  const { color, word, notes } = alertView(alert, openAlert, chat.model.time);
+/** The states of an alert's card. One that is just `firing` pages nobody, so it needs no owner. */
+const PHASES = {
+  unanswered: { word: 'Unanswered', icon: 'bell' },
+  acknowledged: { word: 'Acknowledged', icon: 'person' },
+  snoozed: { word: 'Snoozed', icon: 'moon' },
+  firing: { word: 'Firing', icon: 'alert' },
+  resolved: { word: 'Resolved', icon: 'check' },
+} as const;
+
+/** @param owner the card's `pagingText`, which is empty if an acknowledgement belongs to an earlier firing */
+function phaseOf({ alert, urgency }: DisplayedMessage, owner: string): keyof typeof PHASES {
+  if (alert?.state === 'resolved') return 'resolved';
+  if (isOpen(urgency)) return 'unanswered';
+  if (owner === '' || urgency?.state !== 'acknowledged') return 'firing';
+  return urgency.until ? 'snoozed' : 'acknowledged';
+}
+
+/**
+ * Folded, a firing alert shows its state, title, age, owner and main action, and a resolved one takes one line. In its
+ * thread, a card starts unfolded.
+ */
+function AlertCard(props: Props & { card: Card; alert: AlertStatus; toggle: (() => void) | undefined }) {
+  const { chat, pane, message, openAlert, card, alert, toggle } = props;
+  const { color, notes } = alertView(alert, openAlert, chat.model.time);
+  const owner = pagingText(useContext(Profiles), message, chat.model.time);
+  const phase = phaseOf(message, owner);
   const posted = message.type === 'message' ? message : undefined;
-  const isFiring = alert.state === 'firing';
-  const mayClose = !isFiring && pane === 'room';
-  const isClosed = mayClose && !isUnfolded;
+  const isFolded = props.isUnfolded === (pane === 'thread');
+  const isClosed = isFolded && phase === 'resolved';
   const title = card.title || plainOf(card.text ?? '').split('\n', 1)[0];
   const replies = (pane === 'room' && posted?.thread?.count) || 0;
+  const [mainLink] = card.url ? [{ label: 'Open', url: card.url }] : (card.buttons ?? []);
+  const headline = useHeadlineInView(isFolded);
   return (
     <div
-      class={`framed alert ${openAlert?.stale ? 'stale' : alert.state}${isClosed ? ' closed' : ''}`}
+      class={['framed alert', openAlert?.stale && 'stale', isClosed ? 'closed' : isFolded && 'folded']
+        .filter(Boolean)
+        .join(' ')}
       data-color={color}
+      data-phase={phase}
     >
-      <div class="headline">
-        <State color={color} word={word} />
-        <Title {...(isClosed ? { title } : card)} />
-        <small class={isClosed ? 'facts truncated' : 'facts'}>{sanitizeLine(notes.join(' · '))}</small>
+      <div class="headline" ref={headline}>
+        <State color={color} {...PHASES[phase]} />
+        {isFolded ? <FoldedTitle title={title} alert={alert} /> : <Title {...card} />}
+        <small class={isClosed ? 'facts truncated' : 'facts'}>
+          {notes.map((note, at) => [at > 0 && ' · ', <span>{sanitizeLine(note)}</span>])}
+        </small>
         {posted && replies > 0 && (
           <button type="button" class="replies" title="Show the thread" onClick={() => showThread(chat, posted)}>
             <Icon name="thread" label="Replies:" /> {replies}
           </button>
         )}
-        {mayClose && (
-          <button type="button" class="toggle" aria-expanded={!isClosed} disabled={!toggle} onClick={toggle}>
-            <Icon name="next" label="Details" />
-          </button>
-        )}
+        <button type="button" class="toggle" aria-expanded={!isFolded} disabled={!toggle} onClick={toggle}>
+          <span class={isClosed ? 'sr-only' : undefined}>Details</span>
+          <Icon name="next" />
+        </button>
       </div>
-      {!isClosed && (
+      {!isFolded && (
         <Body message={message} card={card} alert={alert}>
-          {!mayClose && children}
           {posted && <TimelineButton chat={chat} index={posted.index} title={title} />}
-          <span class="actions">
-            <UrgentState
-              chat={chat}
-              message={message}
-              which={posted && { room: chat.model.current.name, index: posted.index }}
-            />
-            {posted?.urgency?.revision && isFiring && <SnoozeButton chat={chat} message={posted} title={title} />}
-            {posted && isFiring && <ResolveButton chat={chat} index={posted.index} title={title} />}
-          </span>
         </Body>
+      )}
+      {!isClosed && (
+        // Acknowledge and Resolve are at opposite ends, so that a second press, or a colleague's faster one, resolves nothing.
+        <div class="actions">
+          {posted && phase === 'unanswered' && <AcknowledgeButton chat={chat} message={posted} />}
+          <p class="owner">
+            <bdi>{sanitizeLine(owner || (openAlert?.calling === false ? 'pages nobody' : ''))}</bdi>
+          </p>
+          {isFolded && mainLink && <Link {...mainLink} />}
+          {posted?.urgency?.revision && !isFolded && phase !== 'resolved' && (
+            <SnoozeButton chat={chat} message={posted} title={title} />
+          )}
+          {posted && phase !== 'resolved' && !(isFolded && phase === 'unanswered') && (
+            <ResolveButton chat={chat} index={posted.index} title={title} />
+          )}
+        </div>
       )}
     </div>
   );
 }
 
+/**
+ * Returns the ref for a card's first line, which is scrolled into view when the card is folded or unfolded. The list of
+ * messages keeps its last row in place, so a card grows upward.
+ */
+function useHeadlineInView(isFolded: boolean) {
+  const headline = useRef<HTMLDivElement>(null);
+  const wasFolded = useRef(isFolded);
+  useEffect(() => {
+    if (isFolded !== wasFolded.current) headline.current?.scrollIntoView({ block: 'nearest' });
+    wasFolded.current = isFolded;
+  }, [isFolded]);
+  return headline;
+}
+
+/** The title of a card with several alerts does not say where they fire, so their labels follow as far as there is space. */
+function FoldedTitle({ title = '', alert: { listed = [] } }: { title: string | undefined; alert: AlertStatus }) {
+  const labels = listed.filter(({ label, isFiring }) => isFiring && label !== '').map(({ label }) => label);
+  return (
+    <p class="card-title">
+      <bdi>{sanitizeLine(title)}</bdi> <bdi class="labels">{sanitizeLine(labels.join(', '))}</bdi>
+    </p>
+  );
+}
+
 /** The state of an alert as a sign and a word, for readers who cannot tell the colours apart. */
-export function State({ color, word }: { color: CardColor; word: string }) {
+export function State({ color, word, icon }: { color: CardColor; word: string; icon?: IconName }) {
   return (
     <b class="state">
-      <Icon name={SIGNS[color] ?? 'alert'} />
+      <Icon name={icon ?? SIGNS[color] ?? 'alert'} />
       <span>{word}</span>
     </b>
+  );
+}
+
+function AcknowledgeButton({ chat, message }: { chat: Chat; message: MessageEvent }) {
+  const which = { room: chat.model.current.name, index: message.index };
+  return (
+    <button
+      type="button"
+      class="primary danger"
+      onClick={() => chat.post(acknowledgementOf(which, revisionOf(message)))}
+    >
+      Acknowledge
+    </button>
   );
 }
 

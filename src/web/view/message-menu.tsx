@@ -2,6 +2,7 @@
  * The functions behind the actions on a message, such as reply and edit, and the hover toolbar with the common ones.
  */
 
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { MessageEvent } from '../../client/session/events';
 import { withLink } from '../../client/text/history-location';
 import { badgesFor } from '../../client/text/relevance';
@@ -85,9 +86,11 @@ export function Reactions({ chat, message, count, near }: Props & { count: numbe
 
 export function Toolbar({ chat, message }: Props) {
   const more = (event: Event) => chat.navigation.open({ type: 'message-menu', message, near: boundsOf(event) });
+  const track = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => (track.current ? keepOffButtons(track.current) : undefined), []);
   if (message.deleted) return null;
   return (
-    <div class="toolbar-track">
+    <div class="toolbar-track" ref={track}>
       <div class="toolbar">
         <Reactions chat={chat} message={message} count={IN_TOOLBAR} />
         <IconButton icon="reply" label="Reply" tabIndex={-1} onClick={() => beginReply(chat, message)} />
@@ -95,4 +98,30 @@ export function Toolbar({ chat, message }: Props) {
       </div>
     </div>
   );
+}
+
+/**
+ * Makes a toolbar slim for as long as it would cover a button. That must be measured, because the toolbar reaches into the
+ * row above its message, and slides along a tall one.
+ * @returns a function that stops this
+ */
+function keepOffButtons(track: HTMLElement): () => void {
+  const pane = track.closest('.conversation') as HTMLElement;
+  const place = () => {
+    track.classList.remove('slim');
+    const own = (track.firstElementChild as Element).getBoundingClientRect();
+    const isCovered = (button: Element) => {
+      const { left, right, top, bottom } = button.getBoundingClientRect();
+      return left < own.right && right > own.left && top < own.bottom && bottom > own.top;
+    };
+    track.classList.toggle('slim', [...pane.querySelectorAll('button:not(.toolbar *), .framed a')].some(isCovered));
+  };
+  // The observer also reports once at the start, before the toolbar is painted.
+  const resizing = new ResizeObserver(place);
+  resizing.observe(track.closest('.day') as Element);
+  pane.addEventListener('scroll', place, true);
+  return () => {
+    resizing.disconnect();
+    pane.removeEventListener('scroll', place, true);
+  };
 }
