@@ -21,6 +21,9 @@ export function Admin() {
       <Waiting />
       <Group title="Servers and backups">{summary ? <DialogLink to="servers" {...summary} /> : <Placeholder />}</Group>
       <ChannelsForAdmins />
+      <Group title="Paging">
+        <DialogLink to="paging-setup" detail="A schedule, a webhook that pages it, and a test alert" />
+      </Group>
       <CoverageForAdmins />
       <Group title="People">
         <DialogLink to="accounts" detail="Remove somebody, change a role, or help with signing in" />

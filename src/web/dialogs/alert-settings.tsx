@@ -13,7 +13,7 @@ import { WebhookPaging } from './coverage';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
-const THRESHOLDS: Readonly<Record<Severity, string>> = {
+export const THRESHOLDS: Readonly<Record<Severity, string>> = {
   critical: 'Critical only',
   error: 'Error or worse',
   warning: 'Warning or worse',

@@ -83,7 +83,7 @@ export function AffectedBots({ owner }: { owner: number }) {
   );
 }
 
-function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
+export function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { chat, me } = useDialogContext();
   const { requests, model } = chat;
   const { name: nick, person, owner, isOwn, rooms, moreRooms, hasToken } = row;

@@ -35,76 +35,83 @@ export function DeliveryEntry({
   return <Entry picture={picture} title={to} detail={detail} />;
 }
 
-export function Channels() {
+export function MailAddress() {
   const { requests } = useDialogContext().chat;
   const channels = useChannels();
   if (!channels) return null;
-  const { email, verified, unread, hasMail, confirmation, test } = channels;
+  const { email, verified, unread, hasMail, confirmation } = channels;
   const setAddress = (address: string) => requests.post({ type: 'set-mailbox', email: address });
   return (
-    <>
-      <Group title="E-mail" hint={hasMail && 'Urgent messages for you are mailed at once.'}>
-        {!hasMail && <p class="nothing">This chat has no mail server. Whoever runs it can add one.</p>}
-        {email && (
-          <>
-            <Entry title={email} detail="Confirmed">
-              <Button label="Remove" of={email} action={() => setAddress('')} />
-            </Entry>
-            <Switch
-              title="Also mail what I miss"
-              detail="Mentions and direct messages that are unread after 15 minutes"
-              value={unread}
-              set={(on) => requests.post({ type: 'mail-unread', on })}
-            />
-          </>
-        )}
-        {hasMail && (
-          <Form label={email ? 'Change' : 'Add'} of="E-mail address" action={(value) => setAddress(value('email'))}>
-            <Field
-              label={email ? 'Another address' : 'Your e-mail address'}
-              name="email"
-              type="email"
-              autocomplete="email"
-              required
-              defaultValue={email ? '' : verified}
-            />
-          </Form>
-        )}
-        {confirmation && (
-          <DeliveryEntry
-            {...confirmation}
-            isUnfinished
-            accepted="Not confirmed yet. Enter the code that was sent to it"
+    <Group title="E-mail" hint={hasMail && 'Urgent messages for you are mailed at once.'}>
+      {!hasMail && <p class="nothing">This chat has no mail server. Whoever runs it can add one.</p>}
+      {email && (
+        <>
+          <Entry title={email} detail="Confirmed">
+            <Button label="Remove" of={email} action={() => setAddress('')} />
+          </Entry>
+          <Switch
+            title="Also mail what I miss"
+            detail="Mentions and direct messages that are unread after 15 minutes"
+            value={unread}
+            set={(on) => requests.post({ type: 'mail-unread', on })}
           />
-        )}
-        {confirmation && confirmation.status !== 'failed' && (
-          <Form
-            label="Confirm"
-            look="primary"
-            action={(value) => requests.post({ type: 'confirm-mailbox', code: value('code') })}
-          >
-            <Field label="Code from the mail" name="code" autocomplete="one-time-code" required />
-          </Form>
-        )}
-      </Group>
-      <Group
-        title="Test"
-        hint="If a test was sent but does not show up, check the device’s settings or your spam folder."
-      >
-        <Entry
-          key={email}
-          title="Do notifications reach you?"
-          detail="Tries your devices, your pagers and your e-mail address"
+        </>
+      )}
+      {hasMail && (
+        <Form label={email ? 'Change' : 'Add'} of="E-mail address" action={(value) => setAddress(value('email'))}>
+          <Field
+            label={email ? 'Another address' : 'Your e-mail address'}
+            name="email"
+            type="email"
+            autocomplete="email"
+            required
+            defaultValue={email ? '' : verified}
+          />
+        </Form>
+      )}
+      {confirmation && (
+        <DeliveryEntry
+          {...confirmation}
+          isUnfinished
+          accepted="Not confirmed yet. Enter the code that was sent to it"
+        />
+      )}
+      {confirmation && confirmation.status !== 'failed' && (
+        <Form
+          label="Confirm"
+          look="primary"
+          action={(value) => requests.post({ type: 'confirm-mailbox', code: value('code') })}
         >
-          <Button label="Send me a test" action={() => requests.post({ type: 'test-notifications' })} />
-        </Entry>
-        <div aria-live="polite">
-          {test.map((result, at) => (
-            <DeliveryEntry key={at} {...result} accepted="Sent" />
-          ))}
-        </div>
-      </Group>
-    </>
+          <Field label="Code from the mail" name="code" autocomplete="one-time-code" required />
+        </Form>
+      )}
+    </Group>
+  );
+}
+
+export function NotificationTest() {
+  const { requests } = useDialogContext().chat;
+  const channels = useChannels();
+  if (!channels) return null;
+  const { email, test } = channels;
+  return (
+    <Group
+      title="Test"
+      hint="If a test was sent but does not show up, check the device’s settings or your spam folder."
+    >
+      <Entry
+        key={email}
+        title="Do notifications reach you?"
+        detail="Tries your devices, your pagers and your e-mail address"
+      >
+        <Button label="Send me a test" action={() => requests.post({ type: 'test-notifications' })} />
+      </Entry>
+      <div aria-live="polite">
+        {test.map((result, at) => (
+          <DeliveryEntry key={at} {...result} accepted="Sent" />
+        ))}
+      </div>
+    </Group>
   );
 }
 

@@ -21,18 +21,23 @@ function snoozeText({ snoozedBy, snoozedUntil = 0 }: Coverage): string | undefin
   return snoozedBy && `Snoozed by ${snoozedBy} until ${dateTimeOf(snoozedUntil)}`;
 }
 
+/** The reason why a webhook's next alert would not wake those on call, if there is one. */
+export function Gap({ gap }: Coverage) {
+  return gap ? <Entry picture={<Tile icon="alert" health="down" />} title={sentence(gap)} /> : null;
+}
+
 /** Whom a bot or webhook would page now, with its test, its maintenance window and its expiry. Empty unless it pages a group. */
 export function WebhookPaging({ nick, person }: { nick: string; person: number }) {
   const { requests } = useDialogContext().chat;
   const [coverage] = useRows('coverage', { nick: person }).rows ?? [];
   if (!coverage) return null;
-  const { levels, gap, expiryMinutes, snoozedBy } = coverage;
+  const { levels, expiryMinutes, snoozedBy } = coverage;
   const snooze = (minutes: number) => requests.post({ type: 'snooze-webhook', nick: person, minutes });
   const lengths = Object.fromEntries(SNOOZE_LENGTHS);
   return (
     <>
       <Group title="Who would be paged now">
-        {gap && <Entry picture={<Tile icon="alert" health="down" />} title={sentence(gap)} />}
+        <Gap {...coverage} />
         {levels.map((level) => {
           const [when, whom] = formatLevel(level);
           return <Entry key={when} icon="people" title={when.replace('a', 'A')} detail={whom} />;

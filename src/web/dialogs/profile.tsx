@@ -11,7 +11,7 @@ import type { Chat } from '../core/chat';
 import { type PushState, pushState } from '../core/push';
 import { load, save } from '../core/storage';
 import { canNotify } from '../view/bell';
-import { Channels } from './channels';
+import { MailAddress, NotificationTest } from './channels';
 import { Button, Field, Form, type Outcome, SaveForm, Select, Switch } from './controls';
 import { ExportEntry } from './export';
 import { formatPresence, roleOf } from './format';
@@ -154,6 +154,18 @@ const REACH: Readonly<Record<PushState, string>> = {
   failed: ', but only while this tab is open',
 };
 
+export function NotifySwitch() {
+  const { chat } = useDialogContext();
+  return (
+    <Switch
+      title="Notify me"
+      detail={`About urgent and direct messages, mentions, and what you choose with a room’s bell${REACH[pushState]}`}
+      value={canNotify(chat.model)}
+      set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
+    />
+  );
+}
+
 export function Notifications() {
   const { chat } = useDialogContext();
   const { requests, model } = chat;
@@ -162,12 +174,7 @@ export function Notifications() {
   return (
     <>
       <Group title="In this browser">
-        <Switch
-          title="Notify me"
-          detail={`About urgent and direct messages, mentions, and what you choose with a room’s bell${REACH[pushState]}`}
-          value={canNotify(model)}
-          set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
-        />
+        <NotifySwitch />
         <Switch
           title="Show who joins and leaves"
           detail="Private rooms always show who was added"
@@ -176,7 +183,8 @@ export function Notifications() {
         />
       </Group>
       <Pagers />
-      <Channels />
+      <MailAddress />
+      <NotificationTest />
       <Group
         title="Do not disturb"
         hint="For all your devices. Messages still reach your inbox, and notify you afterwards."

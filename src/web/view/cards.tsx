@@ -97,7 +97,7 @@ function PlainCard({ message, card }: { message: DisplayedMessage; card: Card })
   );
 }
 
-/** The states of an alert's card. One that is just `firing` pages nobody, so it needs no owner. */
+/** The states of an alert's card, each with a word and a sign for readers who cannot tell the colours apart. One that is just `firing` pages nobody, so it needs no owner. */
 const PHASES = {
   unanswered: { word: 'Unanswered', icon: 'bell' },
   acknowledged: { word: 'Acknowledged', icon: 'person' },
@@ -139,7 +139,10 @@ function AlertCard(props: Props & { card: Card; alert: AlertStatus; toggle: (() 
       data-phase={phase}
     >
       <div class="headline" ref={headline}>
-        <State color={color} {...PHASES[phase]} />
+        <b class="state">
+          <Icon name={PHASES[phase].icon} />
+          <span>{PHASES[phase].word}</span>
+        </b>
         {isFolded ? <FoldedTitle title={title} alert={alert} /> : <Title {...card} />}
         <small class={isClosed ? 'facts truncated' : 'facts'}>
           {notes.map((note, at) => [at > 0 && ' · ', <span>{sanitizeLine(note)}</span>])}
@@ -203,16 +206,6 @@ function FoldedTitle({ title = '', alert: { listed = [] } }: { title: string | u
   );
 }
 
-/** The state of an alert as a sign and a word, for readers who cannot tell the colours apart. */
-export function State({ color, word, icon }: { color: CardColor; word: string; icon?: IconName }) {
-  return (
-    <b class="state">
-      <Icon name={icon ?? SIGNS[color] ?? 'alert'} />
-      <span>{word}</span>
-    </b>
-  );
-}
-
 function AcknowledgeButton({ chat, message }: { chat: Chat; message: MessageEvent }) {
   const which = { room: chat.model.current.name, index: message.index };
   return (
@@ -260,7 +253,7 @@ function TimelineButton({ chat, index, title = '' }: { chat: Chat; index: number
   );
 }
 
-export function ResolveButton({ chat, index, title = '' }: { chat: Chat; index: number; title: string | undefined }) {
+function ResolveButton({ chat, index, title = '' }: { chat: Chat; index: number; title: string | undefined }) {
   const { name: room, preview } = chat.model.current;
   if (preview) return null;
   // Ignore the second click of a double click, because another alert may have moved under the pointer by then.
