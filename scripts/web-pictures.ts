@@ -114,8 +114,7 @@ async function shootInbox(browser: Browser, folder: string): Promise<void> {
 export async function shootOnCall(browser: Browser, folder: string): Promise<void> {
   const cluster = await Cluster.create({ servers: 1 });
   try {
-    const setClock = cluster.fastClock(1, false);
-    setClock(-4 * MINUTE_MS);
+    cluster.fastClock(1, false)(-4 * MINUTE_MS);
     cluster.startAll();
     const port = await freePorts(1);
     await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);

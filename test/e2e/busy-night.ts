@@ -52,10 +52,9 @@ export async function fire(hook: string, [alertname, summary, instances = 1]: Al
 
 /**
  * Plays the night on a cluster whose gateway serves the web at `port`.
- * @param beforePages runs before the alerts that page Maya are sent
  * @returns Maya's client, a session of the admin Lena, and the address of the webhook that pages Maya
  */
-export async function busyNight(cluster: Cluster, port: number, beforePages?: () => Promise<void>) {
+export async function busyNight(cluster: Cluster, port: number) {
   const [maya, ...others] = ['maya', 'ada', 'jonas', 'priya'].map((nick) => cluster.client(nick));
   if (!maya) throw new Error('no clients');
   const { session: lena } = closedLater(openSession(cluster.config, 1, { nick: 'lena' }));
@@ -102,7 +101,6 @@ export async function busyNight(cluster: Cluster, port: number, beforePages?: ()
   await maya.command(`/ack #${card('KubePodCrashLooping').index}`, 'platform');
   await post({ type: 'snooze', ...card('CertificateExpiresSoon'), minutes: 3 * 24 * 60 });
   await post({ type: 'acknowledge-alerts', ...card('DiskFull') });
-  await beforePages?.();
   for (const alert of PAGING_MAYA) await fire(shop, alert);
   return { maya, lena, shop };
 }

@@ -518,6 +518,8 @@ export class Chat {
         return void import('../../ui/schedule-input').then(({ runScheduleInput }) =>
           this.act((model) => runScheduleInput(model, effect)),
         );
+      case 'on-call':
+        return this.navigation.open({ type: 'on-call' });
       case 'pins':
         return this.navigation.open({ type: 'pins' });
       case 'timeline':

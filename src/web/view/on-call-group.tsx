@@ -1,9 +1,9 @@
 /** One group on the On call screen: who is on call and who is next, its next four weeks, and its overrides. */
 
-import { OBSTACLES } from '../../chat/values/coverage';
 import type { OnCallRow, Responder, ShiftRow } from '../../chat/values/schedules';
 import { localTimeZone } from '../../client/text/dates';
 import { nameOf, whoOf } from '../../client/text/names';
+import { formatReachability } from '../../client/text/on-call';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { toDate } from '../../lib/format';
 import type { ChatModel } from '../../ui/model';
@@ -65,7 +65,7 @@ export function OnCallGroup({ chat, row }: Props) {
 
 /** A person who is or will be on call, and whether a page would reach them. */
 function Person({ model, who, when }: { model: ChatModel; who: Responder; when: string }) {
-  const { why, by } = who;
+  const { why, nick } = who;
   return (
     <div class="responder">
       <Avatar of={whoOf(who)} />
@@ -75,8 +75,7 @@ function Person({ model, who, when }: { model: ChatModel; who: Responder; when: 
         </b>{' '}
         {when}
         <small class={why && 'danger'}>
-          <Icon name={why ? 'bell-off' : 'check'} />{' '}
-          {sanitizeLine(why ? `Cannot be reached: ${who.nick} ${OBSTACLES[why]}` : `Paged by ${by.join(' and ')}`)}
+          <Icon name={why ? 'bell-off' : 'check'} /> {sanitizeLine(`${nick} ${formatReachability(who)}`)}
         </small>
       </p>
     </div>

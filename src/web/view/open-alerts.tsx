@@ -8,6 +8,7 @@ import { colorOfAlert } from '../../chat/values/alerts';
 import { roomLabel } from '../../chat/values/names';
 import type { OpenAlertRow } from '../../chat/values/schedules';
 import { namedLabel, nameOf, whoOf } from '../../client/text/names';
+import { formatAlertState } from '../../client/text/on-call';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { counted, formatDuration } from '../../lib/format';
 import type { OpenAlert } from '../../ui/cards';
@@ -23,7 +24,6 @@ import styles from '../styles/on-call.css';
 import { momentOf } from './day';
 import { opensMenu } from './menu';
 import { Empty } from './message-card';
-import { formatHandover } from './shift-times';
 import { SNOOZE_LENGTHS } from './snooze-lengths';
 import { useLiveRows } from './use-live-rows';
 import { useSteadyList } from './use-steady-list';
@@ -145,7 +145,13 @@ function SectionHeading({ chat, name, heading, rows }: ListProps & { name: strin
 
 function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row: OpenAlertRow; hasRoom: boolean }>) {
   const { model } = chat;
-  const facts = [formatDuration(model.time - row.since), hasRoom && namedLabel(model.profiles, row.room)];
+  const { profiles, person, time } = model;
+  const owner = row.owner && (row.owner.person === person ? 'you' : nameOf(profiles, whoOf(row.owner)));
+  const facts = [
+    formatDuration(time - row.since),
+    hasRoom && namedLabel(profiles, row.room),
+    formatAlertState(row, time, owner),
+  ];
   return (
     <div class="open-alert" data-key={keyOf(row)} data-color={colorOfAlert({ ...row, state: 'firing' })}>
       <div class="about">
@@ -153,8 +159,7 @@ function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row
           <bdi>{sanitizeLine(row.title)}</bdi>
         </button>
         <small>
-          <b>{row.severity}</b> ·{' '}
-          <bdi>{sanitizeLine([...facts, formatState(model, row)].filter(Boolean).join(' · '))}</bdi> {children}
+          <b>{row.severity}</b> · <bdi>{sanitizeLine(facts.filter(Boolean).join(' · '))}</bdi> {children}
         </small>
       </div>
       <div class="responses">
@@ -162,13 +167,6 @@ function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row
       </div>
     </div>
   );
-}
-
-function formatState({ profiles, time }: ChatModel, { state, owner, until }: OpenAlertRow): string {
-  if (state === 'quiet') return '';
-  if (state === 'unowned') return 'not acknowledged';
-  const by = owner ? ` by ${nameOf(profiles, whoOf(owner))}` : '';
-  return `${state}${by}${state === 'snoozed' && until ? ` until ${formatHandover(until, time)}` : ''}`;
 }
 
 /** A row's buttons. Each kind has a column of its own, so that none moves into the place of one that disappears. */
