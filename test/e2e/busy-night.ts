@@ -25,12 +25,29 @@ const OF_DATABASES: readonly Alert[] = [
   ['PostgresTooManyConnections', '480 of 500 connections are in use'],
 ];
 const WARNINGS: readonly Alert[] = [
-  ...['NodeClockSkewDetected', 'NodeMemoryHighUtilization', 'NodeFilesystemSpaceFillingUp', 'NodeNetworkReceiveErrs'],
-  ...['KubeJobFailed', 'KubeHpaMaxedOut', 'KubeDeploymentReplicasMismatch', 'KubePersistentVolumeFillingUp'],
-  ...['CPUThrottlingHigh', 'TargetDown', 'PrometheusRuleFailures', 'EtcdHighFsyncDurations', 'KafkaConsumerLag'],
-  ...['RedisEvictingKeys', 'NginxHighHttp4xxErrorRate', 'BackupOlderThanADay', 'SmtpQueueGrowing', 'DnsProbeSlow'],
-  ...['CdnHitRateLow', 'NodeSystemdServiceFailed', 'LokiRequestErrors', 'RabbitmqUnackedMessages'],
-].map((name) => [name, 'The threshold was exceeded for 15 minutes']);
+  ['NodeClockSkewDetected', 'Clock skew detected'],
+  ['NodeMemoryHighUtilization', 'Host is running out of memory'],
+  ['NodeFilesystemSpaceFillingUp', 'Filesystem is predicted to run out of space within the next 24 hours'],
+  ['NodeNetworkReceiveErrs', 'Network interface is reporting many receive errors'],
+  ['KubeJobFailed', 'Job failed to complete'],
+  ['KubeHpaMaxedOut', 'HPA is running at max replicas'],
+  ['KubeDeploymentReplicasMismatch', 'Deployment has not matched the expected number of replicas'],
+  ['KubePersistentVolumeFillingUp', 'PersistentVolume is filling up'],
+  ['CPUThrottlingHigh', 'Processes experience elevated CPU throttling'],
+  ['TargetDown', 'One or more targets are unreachable'],
+  ['PrometheusRuleFailures', 'Prometheus is failing rule evaluations'],
+  ['EtcdHighFsyncDurations', 'The fsync durations of etcd are too high'],
+  ['KafkaConsumerLag', 'The consumer of orders is 40,000 messages behind'],
+  ['RedisEvictingKeys', 'Redis is evicting keys'],
+  ['NginxHighHttp4xxErrorRate', 'More than 5 % of requests get a 4xx'],
+  ['BackupOlderThanADay', 'The last backup is 26 hours old'],
+  ['SmtpQueueGrowing', 'The mail queue is growing'],
+  ['DnsProbeSlow', 'DNS lookups take more than a second'],
+  ['CdnHitRateLow', 'The hit rate of the CDN is below 60 %'],
+  ['NodeSystemdServiceFailed', 'A systemd service has failed'],
+  ['LokiRequestErrors', 'Loki is returning errors'],
+  ['RabbitmqUnackedMessages', 'Too many messages are unacknowledged'],
+];
 
 /** Sends one group of firing alerts to a webhook's address. */
 export async function fire(hook: string, [alertname, summary, instances = 1]: Alert, severity = 'critical') {
@@ -98,9 +115,9 @@ export async function busyNight(cluster: Cluster, port: number) {
     const { room = '', index = 0, revision = 0 } = open.find(({ title }) => title.includes(name)) ?? {};
     return { room, index, revision };
   };
-  await maya.command(`/ack #${card('KubePodCrashLooping').index}`, 'platform');
-  await post({ type: 'snooze', ...card('CertificateExpiresSoon'), minutes: 3 * 24 * 60 });
-  await post({ type: 'acknowledge-alerts', ...card('DiskFull') });
+  await maya.command(`/ack #${card('search-indexer').index}`, 'platform');
+  await post({ type: 'snooze', ...card('certificate'), minutes: 3 * 24 * 60 });
+  await post({ type: 'acknowledge-alerts', ...card('disk') });
   for (const alert of PAGING_MAYA) await fire(shop, alert);
   return { maya, lena, shop };
 }

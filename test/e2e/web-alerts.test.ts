@@ -88,9 +88,9 @@ testPage(
     await press(ann.locator('dialog'), 'Close');
 
     await press(ann, '2 firing');
-    await press(ann, 'Show 4 alerts');
+    await press(ann, '4 alerts');
     await sees(ann, 'db-2', '.panel');
-    expect(await ann.locator('.panel .card-title').allTextContents()).toEqual(['Disk full', 'Slow queries']);
+    expect(await ann.locator('.panel .card').allTextContents()).toEqual(['Disk full', 'Slow queries']);
     await inspect(ann, 'open-alerts');
     await press(ann, 'Resolve: Disk full');
     await until('one alert is left', async () => (await ann.locator('.panel .card').count()) === 1);

@@ -38,6 +38,7 @@ testPage('somebody who is paged among 30 alerts sees theirs first, and answers t
   const net = await network();
   const newDevice = async () => `${net.url}/${new URL(String((await maya.command('/devices add')).link)).hash}`;
   const [page, phone] = [await enter(await newDevice()), await enter(await newDevice(), PHONE)];
+  await maya.command('/leave', 'databases');
   await page.getByRole('button', { name: /shop 3 not acknowledged/ }).waitFor();
   await page.getByRole('button', { name: /platform \d+ firing/ }).waitFor();
   await press(page, 'On call 3 paging you');
@@ -58,8 +59,8 @@ testPage('somebody who is paged among 30 alerts sees theirs first, and answers t
 
   // The screen has an address, and Back returns to it from a card.
   await page.reload();
-  await press(page, /^DiskFull/);
-  await sees(page, /DiskFull/, '.highlighted');
+  await press(page, /^The disk/);
+  await sees(page, /The disk/, '.highlighted');
   expect(new URL(page.url()).hash).toBe('');
   await page.goBack();
   await untilListed(page, 'paging', 3);
@@ -72,17 +73,18 @@ testPage('somebody who is paged among 30 alerts sees theirs first, and answers t
   expect(await focused(page)).toBe(second);
 
   // A colleague's answer moves a row. The focus goes with it, and a click at that moment does nothing.
-  const resolve = page.getByRole('button', { name: /^Resolve: PostgresReplicationLag/ });
+  const resolve = page.getByRole('button', { name: /^Resolve: The replica/ });
   await resolve.focus();
   await page.evaluate(STOP_CLOCK);
-  const lag = (await lena.query('open-alerts'))?.find(({ title }) => title.includes('ReplicationLag'));
+  const lag = (await lena.query('open-alerts'))?.find(({ title }) => title.includes('The replica'));
   await lena.post({ type: 'snooze', room: 'databases', index: lag?.index ?? 0, minutes: 60 });
   await untilListed(page, 'snoozed', 2);
-  expect(await focused(page)).toMatch(/^Resolve: PostgresReplicationLag/);
+  expect(await focused(page)).toMatch(/^Resolve: The replica/);
   await resolve.click();
   await sees(page, 'The list moved just as you pressed', '.toasts');
-  await pressKeyOn(page, /^Snooze: PostgresReplicationLag/);
+  await pressKeyOn(page, /^Snooze: The replica/);
   await press(page, 'End the snooze');
+  await sees(page, 'You have joined #databases', '.toasts');
   await untilListed(page, 'unowned', 2);
   await page.evaluate('delete performance.now');
   await until('a later click resolves the alert', async () => {
@@ -99,7 +101,7 @@ testPage('somebody who is paged among 30 alerts sees theirs first, and answers t
   net.set('up');
   await untilListed(page, 'own', 4);
   await untilListed(page, 'paging', 1);
-  expect(await titlesIn(page, 'paging')).toEqual([expect.stringContaining('CartServiceDown')]);
+  expect(await titlesIn(page, 'paging')).toEqual([expect.stringContaining('No instance answers')]);
 });
 
 testPage(
@@ -107,7 +109,8 @@ testPage(
   async () => {
     const ann = await enter(await invite('ann'), { ...LAPTOP, timezoneId: 'Europe/Berlin', locale: 'en-GB' });
     const bob = await enter(await invite('bob'), { ...PHONE, timezoneId: 'Asia/Tokyo', locale: 'en-GB' });
-    const guest = await enter(await invite('gus', '--guest', '--room', 'lobby'));
+    const guest = await enter(await invite('gus'));
+    await synod(['people', 'role', 'gus', 'guest', '--config', cluster.config]);
     await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
     await ann.keyboard.press('Control+k');
     await ann.getByRole('combobox', { name: 'Go to' }).fill('On call');
@@ -162,7 +165,7 @@ testPage(
     await press(bob, 'Alerts');
     await sees(bob, 'You are on call', SCREEN);
 
-    expect(await guest.getByRole('button', { name: 'On call' }).count()).toBe(0);
+    await guest.getByRole('button', { name: 'On call' }).waitFor({ state: 'detached' });
     await say(guest, '/oncall');
     await sees(guest, 'Nothing is firing', SCREEN);
     expect(await guest.locator(SCREEN).textContent()).not.toMatch(/oncall|schedule/);
@@ -188,7 +191,7 @@ testPage(
     await sees(ann, /not available until all servers have been upgraded/, SCREEN);
     await press(ann, 'Back');
     await press(ann, '1 firing');
-    await pressKeyOn(ann, /^Resolve: DiskFull/);
+    await pressKeyOn(ann, /^Resolve: The disk/);
     await sees(ann, 'Nothing is firing', '.panel');
   },
   {

@@ -12,7 +12,7 @@ import { formatAlertState } from '../../client/text/on-call';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { counted, formatDuration } from '../../lib/format';
 import type { OpenAlert } from '../../ui/cards';
-import { goToMessage } from '../../ui/goto';
+import { goToMessage, goToPlace } from '../../ui/goto';
 import type { ChatModel } from '../../ui/model';
 import { idOrName } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
@@ -56,11 +56,11 @@ export function OpenAlerts({ chat }: { chat: Chat }) {
   );
 }
 
-/** Makes a row from what servers of 0.5.0 tell about a card, which has no owner and no revision. */
+/** Makes a row from what servers of 0.5.0 tell about a card, which has no owner, revision or position. */
 function rowOfCard({ current }: ChatModel, card: OpenAlert): OpenAlertRow {
   const state = card.calling ? 'unowned' : 'quiet';
   const rights = { mayRespond: !current.preview, mustJoin: false };
-  return { ...card, ...rights, room: current.name, sender: '', state, pagesMe: false, revision: 0 };
+  return { ...card, ...rights, room: current.name, sender: '', state, pagesMe: false, revision: 0, position: 0 };
 }
 
 interface ListProps {
@@ -173,12 +173,6 @@ function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row
 function Responses({ chat, row }: { chat: Chat; row: OpenAlertRow }) {
   const { room, index, revision, state } = row;
   const title = sanitizeLine(row.title);
-  if (row.mustJoin)
-    return (
-      <button key="join" type="button" class="join" onClick={() => chat.open(room)}>
-        Join {sanitizeLine(roomLabel(room))} to respond
-      </button>
-    );
   if (!row.mayRespond) return null;
   // The menu keeps the revision that was shown when it opened, so it covers no alert that joins the card behind it.
   const snooze = (minutes: number) => () =>
@@ -220,24 +214,23 @@ async function respond(
   commandFor: (row: OpenAlertRow) => Parameters<Chat['requests']['post']>[0],
 ): Promise<void> {
   const [done, failed] = OUTCOMES[outcome];
+  // Only a member of a room can answer its alerts. Commands are applied in order, so the joins need not be awaited.
+  const joined = [...new Set(rows.filter(({ mustJoin }) => mustJoin).map(({ room }) => room))];
+  for (const room of joined) void requests.post({ type: 'join', room, create: false });
+  const remark = joined.length > 0 ? `. You have joined ${joined.map(roomLabel).join(', ')}.` : '';
   const replies = await Promise.all(rows.map((row) => requests.post(commandFor(row))));
   const named = (some: readonly OpenAlertRow[]) => (some.length > 1 ? `${some.length} alerts` : some[0]?.title);
   const refused = rows.filter((_, at) => replies[at]?.type === 'error');
   const error = replies.find((reply) => reply.type === 'error');
   if (error)
     toasts.add(sanitizeLine(`${failed}: ${named(refused)}. ${sentence(error.message)}`), true, 'until dismissed');
-  else toasts.add(sanitizeLine(`${done}: ${named(rows)}`));
+  else toasts.add(sanitizeLine(`${done}: ${named(rows)}${remark}`));
 }
 
-/** Jumps to a row's card. Its message is fetched first, because only a link can lead into a room that the user is not in. */
-async function showCard(chat: Chat, { room, index }: OpenAlertRow): Promise<void> {
-  const page = await chat.requests.sendQuery({ type: 'history', room, before: index + 1, limit: 1 });
-  if (page.type === 'error') return chat.toasts.add(sentence(page.message), true);
-  const message = page.messages.find((one) => one.type === 'message');
-  if (!message) return;
+function showCard(chat: Chat, row: OpenAlertRow): void {
   if (chat.navigation.coversRoom) focusRoom();
   chat.navigation.beforeJump(chat.model.current.name);
-  chat.act((model) => goToMessage(model, message));
+  chat.act((model) => (row.position ? goToMessage(model, row) : goToPlace(model, `#${row.index}`)));
 }
 
 function AlertsOfCard({ chat, row: { room, index } }: { chat: Chat; row: OpenAlertRow }) {
