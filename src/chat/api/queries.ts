@@ -52,7 +52,10 @@ export function problemIn({ what, args }: QueryCall): string | undefined {
   try {
     // In JSON, these arguments must be names, so replace numeric IDs by '' before the JSON check. The conversion to the
     // wire format and back, below, then checks whether the query accepts an ID.
-    const ids = ['room', 'nick', 'owner', 'group'].flatMap((key) => (isCount(Object(args)[key]) ? [[key, '']] : []));
+    const named = (value: unknown) => (isCount(value) ? '' : value);
+    const ids = Object.entries(Object(args))
+      .filter(([key]) => ['room', 'nick', 'nicks', 'owner', 'group', 'present'].includes(key))
+      .map(([key, value]) => [key, Array.isArray(value) ? value.map(named) : named(value)]);
     fromExactJson(fields, ids.length > 0 ? { ...args, ...Object.fromEntries(ids) } : args);
     fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);
   } catch (error) {
