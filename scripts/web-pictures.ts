@@ -8,7 +8,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
 import { busyDay } from '../test/e2e/busy-day';
-import { busyNight } from '../test/e2e/busy-night';
+import { addPagerService, busyNight } from '../test/e2e/busy-night';
 import { launchBrowser } from '../test/support/harness/browser';
 import { Cluster } from '../test/support/harness/cluster';
 import type { JsonClient } from '../test/support/harness/json-client';
@@ -111,9 +111,10 @@ async function shootInbox(browser: Browser, folder: string): Promise<void> {
 }
 
 /** Takes the picture of the On call screen, as Maya sees it when she is paged during a bad night. */
-export async function shootOnCall(browser: Browser, folder: string): Promise<void> {
+async function shootOnCall(browser: Browser, folder: string): Promise<void> {
   const cluster = await Cluster.create({ servers: 1 });
   try {
+    await addPagerService(cluster);
     cluster.fastClock(1, false)(-4 * MINUTE_MS);
     cluster.startAll();
     const port = await freePorts(1);

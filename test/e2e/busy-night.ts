@@ -3,10 +3,12 @@
  * them. Three of the alerts page Maya.
  */
 import type { Command } from '../../src/chat/api/commands';
-import { DAY_MS, HOUR_MS } from '../../src/chat/values/limits';
+import { DAY_MS } from '../../src/chat/values/limits';
 import { type Cluster, synod } from '../support/harness/cluster';
+import { Receiver } from '../support/harness/pager-services';
 import { closedLater } from '../support/harness/programs';
 import { openSession } from '../support/harness/session';
+import { until } from '../support/harness/until';
 
 type Alert = readonly [name: string, summary: string, instances?: number];
 
@@ -53,7 +55,7 @@ const WARNINGS: readonly Alert[] = [
 export async function fire(hook: string, [alertname, summary, instances = 1]: Alert, severity = 'critical') {
   const alerts = Array.from({ length: instances }, (_, at) => ({
     status: 'firing',
-    labels: { alertname, instance: `node${at + 1}.example.org:9100`, severity },
+    labels: { alertname, instance: `node${at + 1}:9100`, severity },
     annotations: { summary },
     startsAt: new Date().toISOString(),
     generatorURL: 'https://prometheus.example.org/graph',
@@ -67,13 +69,23 @@ export async function fire(hook: string, [alertname, summary, instances = 1]: Al
   if (!response.ok) throw new Error(`${alertname} was refused: ${await response.text()}`);
 }
 
+/** Gives a cluster that has not started a stand-in for ntfy, on which each person acknowledges their test page at once. */
+export async function addPagerService(cluster: Cluster): Promise<void> {
+  const ntfy = await new Receiver().start();
+  ntfy.answer = async (response, { body }) => {
+    response.writeHead(200, { 'content-type': 'application/json' }).end('{ "stats": {} }');
+    if (body.includes('"Test page')) await fetch(JSON.parse(body).actions[0].url, { method: 'POST' });
+  };
+  cluster.configure((written) => Object.assign(written, { pagers: { ntfy: { url: ntfy.url } } }));
+}
+
 /**
- * Plays the night on a cluster whose gateway serves the web at `port`.
+ * Plays the night on a cluster that has the pager service, and whose gateway serves the web at `port`.
  * @returns Maya's client, a session of the admin Lena, and the address of the webhook that pages Maya
  */
 export async function busyNight(cluster: Cluster, port: number) {
-  const [maya, ...others] = ['maya', 'ada', 'jonas', 'priya'].map((nick) => cluster.client(nick));
-  if (!maya) throw new Error('no clients');
+  const maya = cluster.client('maya');
+  const others = ['ada', 'jonas', 'priya'].map((nick) => cluster.client(nick));
   const { session: lena } = closedLater(openSession(cluster.config, 1, { nick: 'lena' }));
   const post = async (command: Command) => {
     const reply = await lena.post(command);
@@ -94,8 +106,14 @@ export async function busyNight(cluster: Cluster, port: number) {
     days: 3,
     start: handover(2),
   });
-  const [from, to] = [0, 30].map((hours) => new Date(Date.now() + 5 * DAY_MS + hours * HOUR_MS).toISOString());
+  const [from, to] = [5, 6].map((days) => `${handover(days)}Z`);
   await post({ type: 'add-override', group: 'oncall', nick: 'maya', from, to });
+
+  await Promise.all([maya, ...others].map((one) => one.command('/pager ntfy')));
+  await until('pages reach everybody but Lena', async () => {
+    const people = (await lena.query('on-call'))?.flatMap(({ onCall, next }) => [...onCall, next]);
+    return people?.filter((one) => one?.why).length === 1;
+  });
 
   const hookOf = async (room: string, nick: string, group?: string) => {
     await maya.command(`/create ${room}`);

@@ -19,7 +19,7 @@ import {
   sees,
   testPage,
 } from './browser';
-import { busyNight, fire } from './busy-night';
+import { addPagerService, busyNight, fire } from './busy-night';
 import { installRelease } from './releases/program';
 
 const SCREEN = '.panel.on-call';
@@ -33,76 +33,80 @@ const untilListed = (page: Page, section: string, count: number) =>
 const pressKeyOn = (page: Page, name: string | RegExp) =>
   page.getByRole('button', { name, exact: true }).last().press('Enter');
 
-testPage('somebody who is paged among 30 alerts sees theirs first, and answers them while the rows move', async () => {
-  const { maya, lena, shop } = await busyNight(cluster, ports.web);
-  const net = await network();
-  const newDevice = async () => `${net.url}/${new URL(String((await maya.command('/devices add')).link)).hash}`;
-  const [page, phone] = [await enter(await newDevice()), await enter(await newDevice(), PHONE)];
-  await maya.command('/leave', 'databases');
-  await page.getByRole('button', { name: /shop 3 not acknowledged/ }).waitFor();
-  await page.getByRole('button', { name: /platform \d+ firing/ }).waitFor();
-  await press(page, 'On call 3 paging you');
-  await say(phone, '/oncall');
-  for (const [name, one] of Object.entries({ laptop: page, phone })) {
-    await untilListed(one, 'paging', 3);
-    await inspect(one, `screen-${name}`);
-  }
-  expect(await page.locator('.alert-list h3').allTextContents()).toEqual([
-    ...['Paging you 3', 'Nobody owns these 2', 'You own these 1', 'Others own these 1'],
-    ...['Snoozed 1', 'These page nobody 22'],
-  ]);
-  await sees(page, 'You are on call', SCREEN);
-  await sees(page, /#databases · acknowledged by lena/, SCREEN);
-  await press(phone, 'Schedules');
-  await inspect(phone, 'screen-phone-schedules');
-  await phone.close();
+testPage(
+  'somebody who is paged among 30 alerts sees theirs first, and answers them while the rows move',
+  async () => {
+    const { maya, lena, shop } = await busyNight(cluster, ports.web);
+    const net = await network();
+    const newDevice = async () => `${net.url}/${new URL(String((await maya.command('/devices add')).link)).hash}`;
+    const [page, phone] = [await enter(await newDevice()), await enter(await newDevice(), PHONE)];
+    await maya.command('/leave', 'databases');
+    await page.getByRole('button', { name: /shop 3 not acknowledged/ }).waitFor();
+    await page.getByRole('button', { name: /platform \d+ firing/ }).waitFor();
+    await press(page, 'On call 3 paging you');
+    await say(phone, '/oncall');
+    for (const [name, one] of Object.entries({ laptop: page, phone })) {
+      await untilListed(one, 'paging', 3);
+      await inspect(one, `screen-${name}`);
+    }
+    expect(await page.locator('.alert-list h3').allTextContents()).toEqual([
+      ...['Paging you 3', 'Nobody owns these 2', 'You own these 1', 'Others own these 1'],
+      ...['Snoozed 1', 'These page nobody 22'],
+    ]);
+    await sees(page, 'You are on call', SCREEN);
+    await sees(page, /#databases · acknowledged by lena/, SCREEN);
+    await press(phone, 'Schedules');
+    await inspect(phone, 'screen-phone-schedules');
+    await phone.close();
 
-  // The screen has an address, and Back returns to it from a card.
-  await page.reload();
-  await press(page, /^The disk/);
-  await sees(page, /The disk/, '.highlighted');
-  expect(new URL(page.url()).hash).toBe('');
-  await page.goBack();
-  await untilListed(page, 'paging', 3);
-  expect([new URL(page.url()).hash, await page.locator('.room').isVisible()]).toEqual(['#on-call', false]);
+    // The screen has an address, and Back returns to it from a card.
+    await page.reload();
+    await press(page, /^The disk/);
+    await sees(page, /The disk/, '.highlighted');
+    expect(new URL(page.url()).hash).toBe('');
+    await page.goBack();
+    await untilListed(page, 'paging', 3);
+    expect([new URL(page.url()).hash, await page.locator('.room').isVisible()]).toEqual(['#on-call', false]);
 
-  // After a key has acknowledged a row, the focus is on the title of the row that has taken its place.
-  const [, second] = await titlesIn(page, 'paging');
-  await page.locator('.take').first().press('Enter');
-  await untilListed(page, 'own', 2);
-  expect(await focused(page)).toBe(second);
+    // After a key has acknowledged a row, the focus is on the title of the row that has taken its place.
+    const [, second] = await titlesIn(page, 'paging');
+    await page.locator('.take').first().press('Enter');
+    await untilListed(page, 'own', 2);
+    expect(await focused(page)).toBe(second);
 
-  // A colleague's answer moves a row. The focus goes with it, and a click at that moment does nothing.
-  const resolve = page.getByRole('button', { name: /^Resolve: The replica/ });
-  await resolve.focus();
-  await page.evaluate(STOP_CLOCK);
-  const lag = (await lena.query('open-alerts'))?.find(({ title }) => title.includes('The replica'));
-  await lena.post({ type: 'snooze', room: 'databases', index: lag?.index ?? 0, minutes: 60 });
-  await untilListed(page, 'snoozed', 2);
-  expect(await focused(page)).toMatch(/^Resolve: The replica/);
-  await resolve.click();
-  await sees(page, 'The list moved just as you pressed', '.toasts');
-  await pressKeyOn(page, /^Snooze: The replica/);
-  await press(page, 'End the snooze');
-  await sees(page, 'You have joined #databases', '.toasts');
-  await untilListed(page, 'unowned', 2);
-  await page.evaluate('delete performance.now');
-  await until('a later click resolves the alert', async () => {
-    await resolve.click({ timeout: 1000 }).catch(() => {});
-    return (await resolve.count()) === 0;
-  });
+    // A colleague's answer moves a row. The focus goes with it, and a click at that moment does nothing.
+    const resolve = page.getByRole('button', { name: /^Resolve: The replica/ });
+    await resolve.focus();
+    await page.evaluate(STOP_CLOCK);
+    const lag = (await lena.query('open-alerts'))?.find(({ title }) => title.includes('The replica'));
+    await lena.post({ type: 'snooze', room: 'databases', index: lag?.index ?? 0, minutes: 60 });
+    await untilListed(page, 'snoozed', 2);
+    expect(await focused(page)).toMatch(/^Resolve: The replica/);
+    await resolve.click();
+    await sees(page, 'The list moved just as you pressed', '.toasts');
+    await pressKeyOn(page, /^Snooze: The replica/);
+    await press(page, 'End the snooze');
+    await sees(page, 'You have joined #databases', '.toasts');
+    await untilListed(page, 'unowned', 2);
+    await page.evaluate('delete performance.now');
+    await until('a later click resolves the alert', async () => {
+      await resolve.click({ timeout: 1000 }).catch(() => {});
+      return (await resolve.count()) === 0;
+    });
 
-  // A press without a network is sent later, and covers only the alerts that were shown.
-  net.set('down');
-  net.reset();
-  await sees(page, /You have been offline since/, SCREEN);
-  await fire(shop, ['CartServiceDown', 'No instance answers']);
-  await press(page, 'Acknowledge all 2');
-  net.set('up');
-  await untilListed(page, 'own', 4);
-  await untilListed(page, 'paging', 1);
-  expect(await titlesIn(page, 'paging')).toEqual([expect.stringContaining('No instance answers')]);
-});
+    // A press without a network is sent later, and covers only the alerts that were shown.
+    net.set('down');
+    net.reset();
+    await sees(page, /You have been offline since/, SCREEN);
+    await fire(shop, ['CartServiceDown', 'No instance answers']);
+    await press(page, 'Acknowledge all 2');
+    net.set('up');
+    await untilListed(page, 'own', 4);
+    await untilListed(page, 'paging', 1);
+    expect(await titlesIn(page, 'paging')).toEqual([expect.stringContaining('No instance answers')]);
+  },
+  { configure: () => addPagerService(cluster) },
+);
 
 testPage(
   'an admin makes a schedule by keyboard, a colleague covers a shift, and a guest sees no schedule',

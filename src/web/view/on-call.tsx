@@ -60,9 +60,11 @@ export function OnCall({ chat }: { chat: Chat }) {
         )}
         {hasGroups && (!hasTabs || tab === 'Schedules') && (
           <div class="cards groups">
-            {groups.map((row) => (
-              <OnCallGroup key={row.group} chat={chat} row={row} />
-            ))}
+            {groups
+              .toSorted((a, b) => Number(isOnCall(model, b)) - Number(isOnCall(model, a)))
+              .map((row) => (
+                <OnCallGroup key={row.group} chat={chat} row={row} />
+              ))}
             {isAdmin && (
               <div class="choices">
                 <button type="button" onClick={() => chat.show({ scheduleOf: '' })}>
@@ -82,11 +84,15 @@ function isOffline({ connection, troubleSince = 0, time }: ChatModel): boolean {
   return connection.state !== 'online' && time - troubleSince >= OFFLINE_DELAY_MS;
 }
 
+function isOnCall({ person }: ChatModel, { onCall }: OnCallRow): boolean {
+  return onCall.some((one) => one.person === person);
+}
+
 /** Says in one line whether the user is on call, or when they will be. It warns them if a page would not reach them. */
 function OwnShift({ chat, groups }: { chat: Chat; groups: readonly OnCallRow[] }) {
   const { person, time } = chat.model;
   const isMe = (one: { person: number }) => one.person === person;
-  const own = groups.filter(({ onCall }) => onCall.some(isMe));
+  const own = groups.filter((row) => isOnCall(chat.model, row));
   const [next] = groups
     .flatMap(({ group, shifts }) => shifts.filter(isMe).map(({ from }) => ({ group, from })))
     .sort((a, b) => a.from - b.from);

@@ -66,17 +66,17 @@ export function EscalationBanner({ chat }: { chat: Chat }) {
   const escalation = currentEscalation(model);
   if (!escalation) return null;
   const { message } = escalation;
-  const waiting = model.escalations.filter(({ state }) => state === 'waiting').length;
+  const waiting = model.escalations.filter(({ state }) => state === 'waiting');
   const show = () => {
     navigation.beforeJump(model.current.name);
     if (message) chat.act((now) => goToMessage(now, message));
   };
   return (
-    <div class="escalation">
+    <div class={waiting.every((one) => one.message?.alert) ? 'escalation only-alerts' : 'escalation'}>
       <button type="button" class="item" onClick={show}>
         <Icon name="alert" />
         <span key={message?.urgency?.time} role="alert">
-          <b>Urgent{waiting > 1 && ` (1 of ${waiting})`}:</b>{' '}
+          <b>Urgent{waiting.length > 1 && ` (1 of ${waiting.length})`}:</b>{' '}
           <bdi>{sanitizeLine(formatEscalation(model, escalation))}</bdi>
           <span class="sr-only"> Press {ACKNOWLEDGE_KEY} to acknowledge it.</span>
         </span>
