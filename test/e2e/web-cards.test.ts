@@ -89,12 +89,13 @@ testPage('in a storm of 30 alerts the cards are short, show their states, and no
   };
   await sees(phone, 'You are in @oncall', '.offer');
 
-  for (let at = 0; at < 28; at += 1) await send(kubernetesRequest(at, at % 5 === 0 ? 3 : 1));
+  await send(kubernetesRequest(0));
+  await phone.locator('.escalation').waitFor();
+  expect(await phone.locator(':is(.offer, .beginning):visible').count()).toBe(0);
+  for (let at = 1; at < 28; at += 1) await send(kubernetesRequest(at, at % 5 === 0 ? 3 : 1));
   await send(RECORDED['alertmanager-webhook-2-second-joins']);
   await send(RECORDED['python-events-1-trigger'].replace('TOKEN', secret), 'v2/enqueue');
   await sees(phone, LAST_TITLE, '.alert');
-  await phone.locator('.escalation').waitFor();
-  expect(await phone.locator('.offer:visible').count()).toBe(0);
   expect(await phone.evaluate(CARDS_IN_VIEW)).toBeGreaterThanOrEqual(3);
   expect(await laptop.evaluate(CARDS_IN_VIEW)).toBeGreaterThanOrEqual(6);
   await inspect(phone, 'cards-storm-phone');
