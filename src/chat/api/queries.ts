@@ -9,6 +9,7 @@ import {
   listOf,
   numberedUnion,
   record,
+  type Schema,
   SchemaError,
   toRow,
   typed,
@@ -50,15 +51,26 @@ export function problemIn({ what, args }: QueryCall): string | undefined {
   const fields = QUERIES.get(what)?.args;
   if (!fields) return 'the field "what" has to be the name of a query';
   try {
-    // In JSON, these arguments must be names, so replace numeric IDs by '' before the JSON check. The conversion to the
-    // wire format and back, below, then checks whether the query accepts an ID.
-    const ids = ['room', 'nick', 'owner', 'group'].flatMap((key) => (isCount(Object(args)[key]) ? [[key, '']] : []));
-    fromExactJson(fields, ids.length > 0 ? { ...args, ...Object.fromEntries(ids) } : args);
+    // In JSON, people and rooms must be given by name, so replace their numeric IDs by '' for the JSON check. The conversion to
+    // the wire format and back, below, then checks the IDs.
+    const named = Object.entries(Object(args)).flatMap(([key, value]) =>
+      Object.hasOwn(fields, key) && acceptsIds(fields[key] as Schema<unknown>) ? [[key, withoutIds(value)]] : [],
+    );
+    fromExactJson(fields, named.length > 0 ? { ...args, ...Object.fromEntries(named) } : args);
     fromRow(QueryCall, toRow(QueryCall, { what, args } as QueryCall), what);
   } catch (error) {
     if (error instanceof SchemaError) return error.message;
     throw error;
   }
+}
+
+function acceptsIds({ holds }: Schema<unknown>): boolean {
+  if (holds.kind === 'text') return holds.orId === true;
+  return holds.kind === 'list' ? acceptsIds(holds.item) : 'inner' in holds && acceptsIds(holds.inner);
+}
+
+function withoutIds(value: unknown): unknown {
+  return Array.isArray(value) ? value.map((one) => (isCount(one) ? '' : one)) : isCount(value) ? '' : value;
 }
 
 /** A union with one member for each query, discriminated by `what`. */

@@ -855,6 +855,11 @@ describe('when a request identifies a person by number instead of by nick,', () 
     }
   });
 
+  test("the client's validation accepts IDs in a list and in any other argument that may name a person", () => {
+    expect(problemIn(queryOf('preview-schedule', { group: 'oncall', nicks: [7, 'bob'], present: 7 }))).toBeUndefined();
+    expect(problemIn(queryOf('preview-schedule', { group: 'oncall', nicks: [-7] }))).toMatch(/^nicks/);
+  });
+
   test('a moderator can withdraw the room invitation of somebody who has not joined the chat yet', () => {
     expect(
       outcomeOf('owner', { type: 'kick', room: 'private', who: numberFor('invited'), text: '' })[0],
