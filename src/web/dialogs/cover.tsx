@@ -88,7 +88,7 @@ function CoverForm({ row, people }: { row: OnCallRow; people: NonNullable<OnCall
             </optgroup>
           </select>
         </label>
-        {!offer && <Field label="From (empty for now)" name="from" {...limits} />}
+        {!offer && <Field label="From (leave it empty to begin now)" name="from" {...limits} />}
         {!offer && <Field label="Until" name="to" required {...limits} />}
         <p class="hint">Times are in your zone, {localTimeZone()}. Both people are told.</p>
       </Form>

@@ -19,7 +19,6 @@ import { useDialogContext, useNames } from './queries';
 type Person = { readonly person: number; readonly nick: string };
 
 const DEFAULT_DAYS = 7;
-const PREVIEWED_SHIFTS = 5;
 
 interface Props {
   /** The group's name. Without it, the form asks for one, and saving creates the group. */
@@ -216,7 +215,7 @@ function Preview({ schedule }: { schedule: ArgsOf<'preview-schedule'> | undefine
       {!schedule && <p class="hint">Fill in all fields to see them.</p>}
       {schedule && !answer && <Placeholder />}
       <ul>
-        {shifts?.slice(0, PREVIEWED_SHIFTS).map((shift) => (
+        {shifts?.map((shift) => (
           <li key={shift.from}>
             <bdi>{named(whoOf(shift))}</bdi> <span class="muted">{formatSpan(shift, chat.model.time)}</span>
           </li>

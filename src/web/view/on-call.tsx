@@ -10,7 +10,7 @@ import { Icon } from '../core/icon';
 import { screenSize } from '../core/screen';
 import { timeOf } from './day';
 import { OnCallGroup } from './on-call-group';
-import { AlertList } from './open-alerts';
+import { AlertList, Loading } from './open-alerts';
 import { formatHandover } from './shift-times';
 import { useLiveRows } from './use-live-rows';
 
@@ -20,12 +20,14 @@ const OFFLINE_DELAY_MS = 3000;
 export function OnCall({ chat }: { chat: Chat }) {
   const { model } = chat;
   const alerts = useLiveRows(chat, 'open-alerts', {});
-  const { rows: groups } = useLiveRows(chat, 'on-call', {});
+  const onCall = useLiveRows(chat, 'on-call', {});
   const [tab, setTab] = useState<'Alerts' | 'Schedules'>('Alerts');
-  if (alerts.refusal) return <p class="empty">{alerts.refusal} Until then, each room lists its own alerts.</p>;
-  if (!alerts.rows || !groups)
-    return <p class="empty">{isOffline(model) ? 'You are offline. This will load when you reconnect.' : 'Loading…'}</p>;
+  if (alerts.refusal) return <p class="empty">{alerts.refusal} A room’s header still leads to its alerts.</p>;
+  if (!alerts.rows) return <Loading chat={chat} />;
   const isAdmin = model.profiles?.of(model.person)?.admin === true;
+  const groups = (onCall.rows ?? []).toSorted((a, b) => Number(isOnCall(model, b)) - Number(isOnCall(model, a)));
+  // The offer stands below any alerts, so that it never comes between a page and its row.
+  const offer = onCall.rows?.length === 0 && !isGuest(chat) && <NothingSetUp chat={chat} isAdmin={isAdmin} />;
   const hasGroups = groups.length > 0;
   const hasTabs = hasGroups && screenSize() !== 'wide';
   return (
@@ -50,21 +52,18 @@ export function OnCall({ chat }: { chat: Chat }) {
       <div class="columns">
         {(!hasTabs || tab === 'Alerts') && (
           <div class="cards">
-            {hasGroups ? (
-              <OwnShift chat={chat} groups={groups} />
-            ) : (
-              !isGuest(chat) && <NothingSetUp chat={chat} isAdmin={isAdmin} />
-            )}
+            {hasGroups && <OwnShift chat={chat} groups={groups} />}
+            {onCall.refusal && <p class="own-shift muted">The schedules cannot be shown: {onCall.refusal}</p>}
+            {alerts.rows.length === 0 && offer}
             <AlertList chat={chat} rows={alerts.rows} />
+            {alerts.rows.length > 0 && offer}
           </div>
         )}
         {hasGroups && (!hasTabs || tab === 'Schedules') && (
           <div class="cards groups">
-            {groups
-              .toSorted((a, b) => Number(isOnCall(model, b)) - Number(isOnCall(model, a)))
-              .map((row) => (
-                <OnCallGroup key={row.group} chat={chat} row={row} />
-              ))}
+            {groups.map((row) => (
+              <OnCallGroup key={row.group} chat={chat} row={row} />
+            ))}
             {isAdmin && (
               <div class="choices">
                 <button type="button" onClick={() => chat.show({ scheduleOf: '' })}>

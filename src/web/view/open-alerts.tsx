@@ -50,10 +50,13 @@ export function OpenAlerts({ chat }: { chat: Chat }) {
   const { rows, refusal } = useLiveRows(chat, 'open-alerts', { room: idOrName(model, model.current.name) });
   const shown = refusal ? model.openAlerts.map((card) => rowOfCard(model, card)) : rows;
   return (
-    <div class="cards">
-      {shown ? <AlertList chat={chat} rows={shown} isOfOneRoom /> : <p class="empty">Loading…</p>}
-    </div>
+    <div class="cards">{shown ? <AlertList chat={chat} rows={shown} isOfOneRoom /> : <Loading chat={chat} />}</div>
   );
+}
+
+export function Loading({ chat }: { chat: Chat }) {
+  const isOnline = chat.model.connection.state === 'online';
+  return <p class="empty">{isOnline ? 'Loading…' : 'You are offline. This will load when you reconnect.'}</p>;
 }
 
 /** Makes a row from what servers of 0.5.0 tell about a card, which has no owner, revision or position. */
