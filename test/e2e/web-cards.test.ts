@@ -59,7 +59,11 @@ const COVERED = `[...document.querySelectorAll('.conversation :is(button:not(.to
 
 /** Points at each of the last messages, and expects a toolbar that leads to its menu and covers no button. */
 async function expectFreeButtons(page: Page): Promise<void> {
-  for (const message of (await page.locator('.room .message').all()).slice(-8)) {
+  const indexes = await page.evaluate<string[]>(
+    `[...document.querySelectorAll('.room .message')].map((one) => one.dataset.index)`,
+  );
+  for (const index of indexes.slice(-8)) {
+    const message = page.locator(`.room .message[data-index="${index}"]`);
     await message.hover({ position: { x: 4, y: 12 } });
     await message.getByRole('button', { name: 'More', exact: true }).waitFor();
     expect(await page.evaluate(COVERED)).toEqual([]);
@@ -95,7 +99,7 @@ testPage('in a storm of 30 alerts the cards are short, show their states, and no
   for (let at = 1; at < 28; at += 1) await send(kubernetesRequest(at, at % 5 === 0 ? 3 : 1));
   await send(RECORDED['alertmanager-webhook-2-second-joins']);
   await send(RECORDED['python-events-1-trigger'].replace('TOKEN', secret), 'v2/enqueue');
-  await sees(phone, LAST_TITLE, '.alert');
+  for (const page of [phone, laptop]) await sees(page, LAST_TITLE, '.alert');
   expect(await phone.evaluate(CARDS_IN_VIEW)).toBeGreaterThanOrEqual(3);
   expect(await laptop.evaluate(CARDS_IN_VIEW)).toBeGreaterThanOrEqual(6);
   await inspect(phone, 'cards-storm-phone');
