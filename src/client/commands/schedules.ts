@@ -172,7 +172,7 @@ function cancel(typed: string, groups: readonly OnCallRow[], { person }: Schedul
     : preferred(allowed, (one) => one.person === person);
   const [one, other] = found;
   if (!one) return problem('there is no such override that you could cancel; /oncall shows the overrides');
-  if (!other) return post({ type: 'cancel-override', group: one.group, id: one.id });
+  if (!other) return post({ type: 'cancel-override', group: one.group, override: one.id });
   const choices = [one, other].map(
     ({ group, id, nick, from }) =>
       `/cover @${group} cancel ${typed ? id : shortIdOf(id)} (${nick}, ${dateTimeOf(from)})`,

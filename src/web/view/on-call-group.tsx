@@ -136,7 +136,7 @@ function Weeks({ model, shifts }: { model: ChatModel; shifts: readonly ShiftRow[
 
 function Overrides({ chat: { model, requests, toasts }, row: { group, overrides } }: Props) {
   const cancel = async (id: number, text: string) => {
-    const outcome = await requests.post({ type: 'cancel-override', group, id });
+    const outcome = await requests.post({ type: 'cancel-override', group, override: id });
     if (outcome.type === 'error') toasts.add(sanitizeLine(sentence(outcome.message)), true);
     else toasts.add(`Cancelled: ${text}`);
   };

@@ -109,12 +109,12 @@ describe('/cover', () => {
     const override = (id: number, who: typeof BOB) => ({ id, ...who, from: TIME, to: monday(1), mayCancel: true });
     const groups = (...overrides: OnCallRow['overrides']) => [onCallRow({ overrides })];
     const cancel = { type: 'cancel-override', group: 'oncall' };
-    expect(parse('/cover cancel', groups(override(7, BOB), override(8, ALICE)))).toEqual({ ...cancel, id: 8 });
+    expect(parse('/cover cancel', groups(override(7, BOB), override(8, ALICE)))).toEqual({ ...cancel, override: 8 });
     const two = groups(override(1_230_007, ALICE), override(1_230_008, ALICE));
     expect(parse('/cover cancel', two)).toMatchObject({
       message: expect.stringMatching(/cancel 0007 .* or .*cancel 0008 /),
     });
-    expect(parse('/cover cancel 0007', two)).toEqual({ ...cancel, id: 1_230_007 });
+    expect(parse('/cover cancel 0007', two)).toEqual({ ...cancel, override: 1_230_007 });
   });
 });
 
