@@ -24,6 +24,7 @@ export const DIALOGS = {
   bots: { title: 'Bots and webhooks', icon: 'bot' },
   locks: { title: 'Locks', icon: 'key' },
   admin: { title: 'Administration', icon: 'key' },
+  'paging-setup': { title: 'Set up paging', icon: 'bell' },
   accounts: { title: 'Manage people', icon: 'people' },
   branding: { title: 'Chat name and icon', icon: 'settings' },
   servers: { title: 'Servers and backups', icon: 'server' },
@@ -35,24 +36,28 @@ export const DIALOGS = {
 export type DialogName = keyof typeof DIALOGS;
 /**
  * Identifies a dialog. It is a name in `DIALOGS`, or an object for the dialog about one person (their profile or their
- * account), one group, one bot's alert settings, or one message's timeline.
+ * account), one group, its schedule or an override of it, one bot's alert settings, or one message's timeline.
  */
 export type Dialog =
   | DialogName
   | { readonly person: number; readonly isAccount?: true }
   | { readonly group: number | string }
+  | { readonly scheduleOf: string }
+  | { readonly coverOf: string }
   | { readonly timelineOf: ArgsOf<'timeline'> }
   | { readonly alertsOf: { readonly nick: string; readonly person: number; readonly isWebhook: boolean } };
 
 export function titleOf(dialog: Dialog): string {
   if (typeof dialog === 'string') return DIALOGS[dialog].title;
+  if ('scheduleOf' in dialog) return dialog.scheduleOf ? `Schedule of @${dialog.scheduleOf}` : 'New schedule';
+  if ('coverOf' in dialog) return `Cover for @${dialog.coverOf}`;
   if ('timelineOf' in dialog) return 'Timeline';
   if ('alertsOf' in dialog) return 'Alert settings';
   return 'group' in dialog ? 'Group' : dialog.isAccount ? 'Manage account' : 'Person';
 }
 
 /** The dialogs that belong to the admin page, and are offered only to admins. */
-export const ADMIN_PAGES = ['accounts', 'join-links', 'servers', 'audit', 'branding'] as const;
+export const ADMIN_PAGES = ['paging-setup', 'accounts', 'join-links', 'servers', 'audit', 'branding'] as const;
 
 /** Whether the user is a guest. */
 export function isGuest({ model }: Chat): boolean {

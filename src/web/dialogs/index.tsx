@@ -12,12 +12,14 @@ import { Admin } from './admin';
 import { AlertSettings } from './alert-settings';
 import { Bots } from './bots';
 import { Audit, Servers } from './cluster';
+import { Cover } from './cover';
 import { Devices, SignOut } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
 import { JoinLinks } from './join-links';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
+import { PagingSetup } from './paging-setup';
 import { Accounts, People } from './people';
 import { Account, Person } from './person';
 import { Branding } from './pictures';
@@ -25,6 +27,7 @@ import { Notifications, Profile, Status, Theme } from './profile';
 import { DialogContext } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
+import { Schedule } from './schedule';
 import { Secret } from './secret';
 import { Terminal } from './terminal';
 import { Timeline } from './timeline';
@@ -51,6 +54,7 @@ const VIEWS = {
   bots: Bots,
   locks: Locks,
   admin: Admin,
+  'paging-setup': PagingSetup,
   accounts: Accounts,
   branding: Branding,
   servers: Servers,
@@ -62,6 +66,8 @@ const VIEWS = {
 function Content({ dialog }: { dialog: Dialog }) {
   if (typeof dialog === 'string') return h(VIEWS[dialog], {});
   if ('group' in dialog) return <UserGroupCard which={dialog.group} />;
+  if ('scheduleOf' in dialog) return <Schedule group={dialog.scheduleOf} />;
+  if ('coverOf' in dialog) return <Cover group={dialog.coverOf} />;
   if ('timelineOf' in dialog) return <Timeline {...dialog.timelineOf} />;
   if ('alertsOf' in dialog) return <AlertSettings {...dialog.alertsOf} />;
   return dialog.isAccount ? <Account who={dialog.person} /> : <Person who={dialog.person} />;

@@ -17,6 +17,7 @@ import { AlertEscalations, PagingCards, toPagingTime } from '../../state/paging'
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
+import { highestSeverity } from '../../values/alerts';
 import { HOUR_MS, URGENT_REPEAT_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
 import { NO_HISTORY } from '../on-call/decision';
@@ -24,7 +25,7 @@ import { shownAs } from '../on-call/escalation';
 import { onFiring, refreshCard } from '../on-call/ownership';
 import { beginEscalation, endEscalation, markUrgent, pagesAll } from '../on-call/urgent';
 import { announce, hasAllowance } from '../on-call/urgent-state';
-import { highestSeverity, isFiring, type Publish, type Touched } from './card-messages';
+import { isFiring, type Publish, type Touched } from './card-messages';
 
 /** How many urgent messages of one sender may be paging the same people at a time. */
 const MAX_PAGING = 3;
@@ -138,7 +139,7 @@ export function switchPagingRules(application: Application): void {
   if (unconfirmed.length > 0)
     tellAdmins(
       application,
-      `Members have made these webhooks page a group. They page only five times an hour until you confirm each with /webhook alerts NAME GROUP SEVERITY: ${unconfirmed.join(', ')}`,
+      `Members have made these webhooks page a group. They page only five times an hour until you confirm each with /webhook NAME pages @GROUP from SEVERITY: ${unconfirmed.join(', ')}`,
     );
   // `forgetPages` marks the pages in a restored backup with the time 0.
   const isRestored = (card: AlertCard) => state.table(UrgentMessages).get(messageKey(card))?.postedAt === 0;

@@ -13,10 +13,16 @@ import { Credentials } from '../../state/credentials';
 import { conversationKey } from '../../state/rooms';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
-import { MINUTE_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
-import { AttemptResult, ChannelName, PAGE_REFERENCE, type PageReference, Receipt } from '../../values/outbox';
+import {
+  AttemptResult,
+  ChannelName,
+  isPagerService,
+  PAGE_REFERENCE,
+  type PageReference,
+  Receipt,
+} from '../../values/outbox';
 import { refuse } from '../../values/refusals';
 import {
   channelOf,
@@ -27,13 +33,11 @@ import {
 } from './contact-methods';
 import { MailService, MailSettings, type TransactionalMail, TransactionalMails } from './mail-state';
 import { recordPageAttempt } from './page-attempts';
-import { MAX_RECEIPTS, type Pager, PagerSetups, Pagers, pagerOf } from './pager-state';
+import { MAX_RECEIPTS, type Pager, PagerSetups, Pagers, pagerOf, RINGING_MS } from './pager-state';
 import { isListed, QueueEntry, updateQueue } from './queue';
-import { ChannelOffers, recordOffer, ServerUrl } from './senders';
+import { noteSender, SecondDismissals } from './second-dismissals';
+import { ChannelOffers, passOn, recordOffer, ServerUrl } from './senders';
 import { AttemptCounts, countAttempt, PageWaits, ServiceFailures, UnacceptedPages } from './statistics';
-
-/** How long a service is asked whether a page was acknowledged in its app. It covers the longest wait for a repetition. */
-const RECEIPT_MS = 35 * MINUTE_MS;
 
 /**
  * `id` is the number of a contact method, or the ID of a transactional mail. `detail` is what the service has answered, or
@@ -70,10 +74,13 @@ const report = gatewayCommand(
     aborted: optional(QueueEntry),
     isSeenByCheck: optional(flag),
   },
-  (application, attempt): Result => {
-    const { method } = methodNumbered(application.state, attempt.id) ?? {};
-    if (method && channelOf(method) !== attempt.channel) return refuse('not-push-sender');
-    recordAttempt(application, { ...attempt, problem: attempt.result === 'accepted' ? '' : attempt.detail });
+  (application, attempt, session): Result => {
+    const { channel, id, result, detail, sent } = attempt;
+    const { method } = methodNumbered(application.state, id) ?? {};
+    if (method && channelOf(method) !== channel) return refuse('not-push-sender');
+    recordAttempt(application, { ...attempt, problem: result === 'accepted' ? '' : detail });
+    // The fault may be with the address, or with the receiver on this gateway's host. Trying another gateway delays nobody else.
+    if (isPagerService(channel) && result === 'retry' && sent.length > 0) passOn(application.state, channel, session);
   },
 );
 
@@ -85,6 +92,7 @@ export function recordAttempt(application: Application, attempt: Attempt): void 
   if (channel === 'mail') recordMail(application, person, attempt);
   if (!method) return;
   recordPageAttempt(application, person, method, attempt);
+  noteSender(state, method);
   const pager = pagerOf(state, method);
   const isOfTest = (one: QueuedNotification) => isTest(state, person, one) || one.position === pager?.test?.position;
   const test = method.notifications.find((one) => isOfTest(one) && isListed([...sent, ...ended], one));
@@ -103,7 +111,7 @@ function endTest(application: Application, person: PersonKey, test: QueuedNotifi
   if (result === 'accepted') return;
   // A test page that was not sent does not count against its address.
   const setups = application.state.table(PagerSetups);
-  if (setups.has(String(id))) setups.merge({ method: id, addressHash: '' });
+  if (setups.has(String(id))) setups.merge({ method: id, addressHash: '', isOpenCall: false });
   updateContactMethod(application.state, id, (one) => ({
     ...one,
     notifications: one.notifications.filter(({ position }) => position !== test.position),
@@ -151,7 +159,7 @@ function recordAtPager(
   const over = [...ended, ...(isAccepted && isFirst ? sent : [])].map(({ position }) => position);
   const kept = pager.receipts.filter(({ position, until }) => now < until && !over.includes(position));
   const position = sent[0]?.position ?? 0;
-  const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RECEIPT_MS }] : [];
+  const added = receipt && isAccepted ? [{ ...receipt, method: pager.method, position, until: now + RINGING_MS }] : [];
   // A failure of the whole service says nothing about the address, but the person who waits for a test must learn of it.
   const isAboutAddress =
     sent.length > 0 &&
@@ -209,5 +217,5 @@ export const attempts = feature({
     { ...report, ...SINCE },
     { ...offer, ...SINCE },
   ],
-  tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits],
+  tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits, SecondDismissals],
 });
