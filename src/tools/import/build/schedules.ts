@@ -1,6 +1,6 @@
 /** Imports the schedule of a group. The instants of its handovers are computed anew, by this machine's time zone data. */
 
-import { nextExtension, planHandovers } from '../../../chat/features/on-call/handover-times';
+import { keptHandovers, nextExtension, planHandovers } from '../../../chat/features/on-call/handover-times';
 import { presentStateOf } from '../../../chat/features/on-call/handovers';
 import type { ChatMachine } from '../../../chat/machine';
 import { type Schedule, Schedules } from '../../../chat/state/schedules';
@@ -36,6 +36,6 @@ export function addSchedule(
     state.table(UserGroups).put({ ...group, members: [now.onCall] });
     const { extension } = nextExtension(state, state.time) ?? {};
     if (!extension) return;
-    schedule = { ...now.schedule, handovers: [...now.schedule.handovers, ...extension.handovers] };
+    schedule = { ...now.schedule, handovers: [...keptHandovers(now.schedule), ...extension.handovers] };
   }
 }
