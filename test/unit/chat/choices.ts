@@ -1,11 +1,7 @@
 /** Lets each step of a property make its choices from one number, so that a failing run can shrink. */
 
-import fc from 'fast-check';
-
 /** Chooses one of some items. */
 export type Pick = <Item>(items: readonly Item[]) => Item;
-
-export const choices = fc.noBias(fc.maxSafeNat());
 
 export function pickFrom(number: number): Pick {
   let left = number;

@@ -8,20 +8,20 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import fc from 'fast-check';
 import { SEED } from '../../support/seeds';
-import { pagingProperty } from './paging-model/days';
+import { pagingProperties } from './paging-model/days';
 import { pagingMutants } from './paging-model/mutants';
 
-test('no page is missing for longer than its bound, and none comes for an alert that is owned, snoozed or resolved', () => {
-  fc.assert(pagingProperty, { seed: SEED, numRuns: 30, unbiased: true });
+test.each([['fixed members', 30], ['schedules', 10]] as const)('with %s, no page is missing for longer than its bound, and none comes for an alert that is owned, snoozed or resolved', (groups, numRuns) => {
+  fc.assert(pagingProperties[groups], { seed: SEED, numRuns, unbiased: true });
 });
 
 // The seeds after the known one are tried as well, so that the test still passes when a change to the generator alters what
 // each seed does.
-test.each(pagingMutants)('the property finds the planted fault "$name"', ({ name, seed }) => {
+test.each(pagingMutants)('the property finds the planted fault "$name"', ({ name, seed, groups }) => {
   const search = `
-    const { pagingProperty } = require('./paging-model/days');
+    const property = require('./paging-model/days').pagingProperties['${groups}'];
     for (let seed = ${seed}; seed < ${seed} + 200; seed += 1)
-      require('fast-check').assert(pagingProperty, { seed, numRuns: 1, unbiased: true, endOnFailure: true });`;
+      require('fast-check').assert(property, { seed, numRuns: 1, unbiased: true, endOnFailure: true });`;
   const loader = path.join(__dirname, '../../faults/simulator/loader.js');
   const env = { ...process.env, SYNOD_MUTANT: name };
   const { stderr } = spawnSync(process.execPath, ['-r', loader, '-e', search], {

@@ -9,7 +9,7 @@ import { nextExtension } from '../../../src/chat/features/on-call/handover-times
 import { Schedules } from '../../../src/chat/state/schedules';
 import { isSweepDue } from '../../../src/chat/sweep';
 import { keyFor } from '../../support/people';
-import { choices, type Pick, pickFrom } from './choices';
+import { type Pick, pickFrom } from './choices';
 import { CAROL, DAVE, GATEWAY, OUTSIDER, post } from './on-call';
 import { runQuery } from './queries';
 import { DAY_MS, HOUR_MS, instantAt, localAt, ScheduleModel } from './schedule-model';
@@ -257,7 +257,7 @@ function cancelOverride(run: Run, pick: Pick): void {
   const cover = pick([...model.covers, undefined]);
   const by = pick(['alice', pick(run.people.filter((nick) => !run.absent.has(nick)))]);
   const isValid = cover !== undefined && (by === 'alice' || by === cover.by);
-  expect(run.send(by, { type: 'cancel-override', group, id: cover?.id ?? 0 })).toBe(isValid);
+  expect(run.send(by, { type: 'cancel-override', group, override: cover?.id ?? 0 })).toBe(isValid);
   if (isValid) model.covers = model.covers.filter((one) => one !== cover);
 }
 
@@ -265,7 +265,10 @@ function expectAccepted({ outcomes }: Done): void {
   expect(outcomes.flatMap(({ refusal }) => refusal?.message ?? [])).toEqual([]);
 }
 
-/** Recovers an account, or has the identity provider suspend it. If the person has no access, gives it back. */
+/**
+ * Takes a person's access, or gives it back. An admin recovers their account, or the identity provider suspends it. The provider
+ * suspends only Dave, because the chat distrusts one that refuses most people.
+ */
 function toggleAccess(run: Run, pick: Pick): void {
   const { world, sessions, absent } = run;
   const nick = pick(run.people.slice(1));
@@ -278,7 +281,7 @@ function toggleAccess(run: Run, pick: Pick): void {
   if (before) {
     before.comeBack();
     absent.delete(nick);
-  } else if (['bob', 'carol'].includes(nick)) {
+  } else if (nick !== 'dave') {
     const recover = (link: string) => expectAccepted(world.does(ALICE, { type: 'recover', nick, code: link }));
     recover(secret);
     // The first link may have expired meanwhile.
@@ -360,6 +363,8 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (run: Run, 
   'restore the replica from a snapshot': [2, (run) => (run.replica = restored(run.replica))],
 };
 
+/** Another number makes other choices, and not simpler ones, so a failing run shrinks only by leaving out steps. */
+const choices = fc.noShrink(fc.noBias(fc.maxSafeNat()));
 const step = fc.oneof(
   ...Object.entries(STEPS).map(([name, [weight]]) => ({ weight, arbitrary: fc.tuple(fc.constant(name), choices) })),
 );
@@ -375,5 +380,5 @@ test('exactly one person is on call, as the model and the list of shifts predict
       expect(run.replica.digest()).toBe(run.world.state.digest());
     }
   });
-  fc.assert(property, { numRuns: 60, unbiased: true, interruptAfterTimeLimit: 30000 });
+  fc.assert(property, { numRuns: 50, unbiased: true });
 });

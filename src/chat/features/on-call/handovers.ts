@@ -81,10 +81,8 @@ export function presentStateOf(state: ChatState, stored: Schedule, time: number)
 function isOutOfDate(state: ChatState, stored: Schedule, time: number): boolean {
   const { schedule, onCall } = presentStateOf(state, stored, time) ?? {};
   const { members } = groupNumbered(state, stored.group) as UserGroup;
-  const facts = (one: Schedule) =>
-    [one.since, one.dueAt, peopleIn(one), one.notified.map(({ person, from }) => [person, from]), one.skipped].join(
-      ' ',
-    );
+  const notices = (one: Schedule) => one.notified.map(({ person, from }) => [person, from]);
+  const facts = (one: Schedule) => [one.since, one.dueAt, peopleIn(one), notices(one), one.skipped].join(' ');
   return !schedule || members.join() !== String(onCall) || facts(schedule) !== facts(stored);
 }
 

@@ -6,7 +6,7 @@ import { SEVERITIES, type Severity } from '../../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { CHANNEL_NAMES, type ChannelName } from '../../../../src/chat/values/outbox';
 import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
-import { choices, type Pick, pickFrom } from '../choices';
+import { type Pick, pickFrom } from '../choices';
 import { endpointOf, subscribing } from '../subscribing';
 import { code } from '../world';
 import { type Shown, WatchedChat } from './chat';
@@ -181,7 +181,9 @@ const roomOf = ({ chat }: Team, pick: Pick) => chat.nameOf(pick(ROOMS));
 const isOn = (pick: Pick) => pick([true, false]);
 
 /** What can happen, and how often. */
-const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team, pick: Pick) => unknown]>> = {
+type Steps = Readonly<Record<string, readonly [weight: number, play: (team: Team, pick: Pick) => unknown]>>;
+
+const STEPS: Steps = {
   wait: [24, (team, pick) => team.wait(pick(MINUTES))],
   'wait for hours': [3, (team, pick) => team.wait(pick(LONG_MINUTES))],
   outage: [2, ({ chat }, pick) => chat.outage(pick([3, 20, 65, 300]) * MINUTE_MS, isOn(pick))],
@@ -303,27 +305,6 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
       team.admin({ type: 'set-group', group: pick(['oncall', ...GROUPS]), nicks });
     },
   ],
-  'set a schedule': [
-    4,
-    (team, pick) => {
-      const nicks = [...new Set([pick(team.people), pick(team.people), pick(team.people)])];
-      const timing = { days: 1, start: team.chat.timeIn(pick([2, 4, 9, 33, 200])).slice(0, 16), timeZone: 'UTC' };
-      team.admin({ type: 'set-schedule', group: pick(['oncall', ...GROUPS]), nicks, ...timing });
-    },
-  ],
-  'remove a schedule': [3, (team, pick) => team.admin({ type: 'remove-schedule', group: pick(['oncall', ...GROUPS]) })],
-  'cover for somebody': [
-    4,
-    ({ chat, people }, pick) => {
-      const [group, nick, minutes] = [pick(['oncall', ...GROUPS]), pick(people), pick([0, 0, 1, 6])];
-      const [from, to] = [chat.timeIn(minutes), chat.timeIn(minutes + pick(MINUTES))];
-      chat.send(pick([nick, 'alice']), { type: 'add-override', group, nick, from, to });
-    },
-  ],
-  'cancel the newest override': [
-    2,
-    (team) => team.admin({ type: 'cancel-override', group: 'oncall', id: team.chat.newestOverride('oncall') }),
-  ],
   'leave a private room without anybody to page': [
     1,
     (team, pick) => {
@@ -428,22 +409,61 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   hire: [1, (team, pick) => team.hire(pick(CHANNEL_NAMES))],
 };
 
-const step = fc.oneof(
-  ...Object.entries(STEPS).map(([name, [weight]]) => ({
-    weight,
-    arbitrary: fc.tuple(fc.constant(name), choices),
-  })),
-);
+const groupOf = (pick: Pick) => pick(['oncall', 'oncall', ...GROUPS]);
 
-/** The property: whatever happens, the model finds no page too many and none missing. */
-export const pagingProperty = fc.property(
-  fc.constantFrom(60, 5, 240),
-  fc.constantFrom(0, 0, 0, 0, 5, 45),
-  choices,
-  fc.array(step, { maxLength: 120, size: 'max' }),
-  (repeatMinutes, heartbeatMinutes, mixes, steps) => {
-    const team = new Team(repeatMinutes, heartbeatMinutes, pickFrom(mixes));
-    for (const [name, number] of steps) STEPS[name]?.[1](team, pickFrom(number));
-    team.wait(35);
-  },
-);
+function setSchedule(team: Team, pick: Pick, group: string, minutes: number): void {
+  const nicks = [...new Set([pick(team.people), pick(team.people), pick(team.people)])];
+  const timing = { days: 1, start: team.chat.timeIn(minutes).slice(0, 16), timeZone: 'UTC' };
+  team.admin({ type: 'set-schedule', group, nicks, ...timing });
+}
+
+const SCHEDULE_STEPS: Steps = {
+  'set a schedule': [12, (team, pick) => setSchedule(team, pick, groupOf(pick), pick([2, 4, 9, 33, 200]))],
+  'fire right after an outage that has a handover': [
+    4,
+    (team, pick) => {
+      setSchedule(team, pick, 'oncall', 2);
+      team.chat.outage(20 * MINUTE_MS, isOn(pick));
+      team.report(monitorOf(pick), pick(ALERTS), 'critical');
+    },
+  ],
+  'remove a schedule': [2, (team, pick) => team.admin({ type: 'remove-schedule', group: groupOf(pick) })],
+  'cover for somebody': [
+    14,
+    ({ chat, people }, pick) => {
+      const [group, nick, minutes] = [groupOf(pick), pick(people), pick([0, 1, 6, 40])];
+      const [from, to] = [chat.timeIn(minutes), chat.timeIn(minutes + pick(MINUTES))];
+      chat.send(pick([nick, 'alice']), { type: 'add-override', group, nick, from, to });
+    },
+  ],
+  'cancel the newest override': [
+    4,
+    (team) => team.admin({ type: 'cancel-override', group: 'oncall', override: team.chat.newestOverride('oncall') }),
+  ],
+};
+
+const choices = fc.noBias(fc.nat(2 ** 31 - 1));
+
+/** The property: whichever of these steps happen, the model finds no page too many and none missing. */
+function propertyOf(kinds: Steps) {
+  const step = fc.oneof(
+    ...Object.entries(kinds).map(([name, [weight]]) => ({ weight, arbitrary: fc.tuple(fc.constant(name), choices) })),
+  );
+  return fc.property(
+    fc.constantFrom(60, 5, 240),
+    fc.constantFrom(0, 0, 0, 0, 5, 45),
+    choices,
+    fc.array(step, { maxLength: 120, size: 'max' }),
+    (repeatMinutes, heartbeatMinutes, mixes, steps) => {
+      const team = new Team(repeatMinutes, heartbeatMinutes, pickFrom(mixes));
+      for (const [name, number] of steps) kinds[name]?.[1](team, pickFrom(number));
+      team.wait(35);
+    },
+  );
+}
+
+/** A group with a schedule refuses `set-group`, so the steps that change its members also need days without schedules. */
+export const pagingProperties = {
+  'fixed members': propertyOf(STEPS),
+  schedules: propertyOf({ ...STEPS, ...SCHEDULE_STEPS }),
+};

@@ -4,7 +4,7 @@ import type { Mutant } from '../../../faults/simulator/mutants';
 
 const ON_CALL = 'src/chat/features/on-call';
 
-export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
+const withFixedMembers = [
   fault('an-alert-that-joins-an-acknowledged-card-never-pages', 2, `${ON_CALL}/ownership.ts`, {
     from: 'const unowned = counts.reduce(',
     to: 'const unowned = before?.owner && !wasWaiting ? 0 : counts.reduce(',
@@ -63,15 +63,18 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'acknowledgeCard(application, person, card, revision,',
     to: 'acknowledgeCard(application, person, card, state.position,',
   }),
-  fault('a-handover-waits-for-a-sweep', 1, 'src/chat/apply.ts', {
+];
+
+const withSchedules = [
+  fault('a-handover-waits-for-a-sweep', 3, 'src/chat/apply.ts', {
     from: '  applyDueSchedules(application);',
     to: '',
   }),
-  fault('the-new-person-waits-for-the-next-repetition', 1, `${ON_CALL}/decision.ts`, {
+  fault('the-new-person-waits-for-the-next-repetition', 5, `${ON_CALL}/decision.ts`, {
     from: '(card.paged && hasNewRecipient) || ',
     to: '',
   }),
-  fault('an-override-pages-before-it-begins', 1, `${ON_CALL}/shifts.ts`, {
+  fault('an-override-pages-before-it-begins', 6, `${ON_CALL}/shifts.ts`, {
     from: 'one.from <= from && from < one.to',
     to: 'from < one.to',
   }),
@@ -79,6 +82,11 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'peopleToPage(state, key, time))',
     to: '[person.number])',
   }),
+];
+
+export const pagingMutants: readonly (Mutant & { readonly seed: number; readonly groups: string })[] = [
+  ...withFixedMembers.map((one) => ({ ...one, groups: 'fixed members' })),
+  ...withSchedules.map((one) => ({ ...one, groups: 'schedules' })),
 ];
 
 /** @param seed a seed with which the property is known to find the fault */

@@ -89,7 +89,7 @@ export class Roster {
     if (command.type === 'make-guest' && named) named.role = 'guest';
     if (command.type === 'remove-person' || command.type === 'erase-person') this.remove(String(command.who));
     if (command.type === 'set-group')
-      this.groups.set(command.group, { ...this.groups.get(command.group), members: [...new Set(command.nicks.map(String))] });
+      this.groups.set(command.group, { ...this.groups.get(command.group), members: command.nicks.map(String) });
     if (command.type === 'set-group-fallback') {
       const fallback = { group: command.fallback, afterMs: command.afterMinutes * MINUTE_MS };
       (this.groups.get(command.group) as Group).fallback = command.fallback ? fallback : undefined;
@@ -110,7 +110,7 @@ export class Roster {
   private applyToSchedule(by: string, group: Group, command: Command): void {
     if (command.type === 'set-schedule') {
       const [order, local] = [command.nicks.map(String), Date.parse(`${command.start}Z`)];
-      const members = group.members.filter((nick) => this.people.has(nick));
+      const members = [...new Set(group.members)].filter((nick) => this.people.has(nick));
       const holder = group.schedule?.holder ?? (members.length === 1 ? members : order)[0];
       const timing = { days: 1, local, instants: [local, local + DAY_MS], now: this.wallTime };
       group.schedule = Object.assign(group.schedule ?? new ScheduleModel(), { order, holder, ...timing });

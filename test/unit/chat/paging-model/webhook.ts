@@ -73,6 +73,8 @@ export class Webhook {
   private readonly escalations = new Map<string, Escalation>();
   private readonly carried = new Map<number, ReadonlyMap<string, number>>();
   private readonly views = new Map<string, View>();
+  /** Who has ever owned an alert of each card. A card goes on showing its last answer while any of its alerts has an owner. */
+  private readonly pastOwners = new Map<string, Set<Owner>>();
   private readonly answered = new Set<number>();
 
   constructor(
@@ -186,6 +188,7 @@ export class Webhook {
     const { mayPage, mustPage } = this;
     if (this.alerts.get(TEST)?.owners.length) this.wasTestOwned = true;
     for (const alert of this.all) {
+      for (const owner of alert.owners) this.pastOwners.set(alert.cardKey, (this.pastOwners.get(alert.cardKey) ?? new Set<Owner>()).add(owner));
       if (mustPage.includes(alert)) alert.wait ??= { since: this.clock.now };
       else if (alert.isFiring) alert.wait = undefined;
     }
@@ -336,7 +339,8 @@ export class Webhook {
       const isOnCard = (alert: Alert) => alert.index === index;
       const alerts = this.all.filter(isOnCard);
       const firing = alerts.filter(({ isFiring }) => isFiring);
-      const answers = [...alerts.flatMap(({ owners }) => owners), ...(window ? [window] : [])];
+      const earlier = alerts.flatMap(({ cardKey }) => [...(this.pastOwners.get(cardKey) ?? [])]);
+      const answers = [...(alerts.some(({ owners }) => owners.length > 0) ? earlier : []), ...(window ? [window] : [])];
       const isShown = (one: Answer) =>
         state === (one.snoozedUntil ? 'snoozed' : 'acknowledged') && (!owner || owner.nick === one.nick);
       const isOwned = (one: Alert) => this.group && one.severity >= this.threshold && !one.mayBeUnowned;
