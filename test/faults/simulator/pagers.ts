@@ -382,9 +382,10 @@ export class Pagers {
 
   /** Whether every gateway is connected, has no attempt in flight, and pauses no channel, and no pager waits for a retry. */
   private isIdle(): boolean {
-    const { gateways, checks } = this.cluster;
+    const { gateways, checks, servers } = this.cluster;
+    const time = servers[0]?.process?.clock.wallMs() ?? 0;
     const pagers = checks.chat.table(PagerRows).rows();
-    if (pagers.some(({ method }) => methodNumbered(checks.chat, method)?.method.retryAt)) return false;
+    if (pagers.some(({ method }) => (methodNumbered(checks.chat, method)?.method.retryAt ?? 0) > time)) return false;
     return gateways.every((gateway) => {
       const { connection, inFlight, monitors } = (this.gateways.get(gateway) as { sender: Sender }).sender;
       const isPausing = [...monitors.values()].some(({ pauseMs }) => pauseMs > 0);
