@@ -62,7 +62,7 @@ function CoverForm({ row, people }: { row: OnCallRow; people: NonNullable<OnCall
         {label}
       </option>
     ));
-  const limits = { type: 'datetime-local', min: dateTimeOf(time).replace(' ', 'T'), max: '9999-12-31T23:59' };
+  const limits = { type: 'datetime-local', min: dateTimeOf(time).replace(' ', 'T'), max: '9999-12-31T23:59' } as const;
   return (
     <div class="stacked">
       <Form label={who === me ? 'Put me on call' : 'Put them on call'} look="primary" action={add}>

@@ -18,7 +18,7 @@ export interface LiveRows<Row> {
 export function useLiveRows<Kind extends QueryKind>(chat: Chat, what: Kind, args: ArgsOf<Kind>): LiveRows<RowOf<Kind>> {
   const call = queryOf(what, args);
   const live = useSubscription(chat, call);
-  const once = useAnswer(chat, live ? undefined : { type: 'query', ...call });
+  const once = useAnswer(chat, live ? undefined : call);
   if (once?.type === 'error') return { refusal: once.code === 'upgrading' ? UPGRADING : sentence(once.message) };
   return live?.refusal
     ? { refusal: sentence(live.refusal) }
