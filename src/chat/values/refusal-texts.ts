@@ -143,6 +143,16 @@ export const REFUSAL_TEXTS = {
     'bad-reaction': () => 'a reaction cannot contain a tab or a line break',
     'bad-subscription': () => 'a push subscription needs an https address, and the keys p256dh and auth',
     'bad-time-zone': () => 'give a time zone, such as Europe/Paris',
+    'empty-rotation': () => 'a rotation needs at least one person; name those who take turns',
+    'twice-in-rotation': () => 'somebody is named twice in the rotation; name each person once',
+    'bad-handover': () => 'give the first handover as a local date and time without a zone, such as 2027-01-04T09:00',
+    'handover-in-past': (start: string, zone: string) =>
+      `the first handover, ${start} in ${zone}, is in the past; give the next one`,
+    'unknown-time-zone': (zone: string) => `the server knows no time zone "${zone}"; give a name such as Europe/Paris`,
+    'too-far-ahead': () => 'that is more than a year ahead; give an earlier time',
+    'bad-instant': (field: string) => `give "${field}" in ISO 8601 with an offset, such as 2027-01-04T09:00+01:00`,
+    'override-in-past': () => 'that override would end in the past; give a later end',
+    'bad-override-length': (days: number) => `an override must end after it begins, and within ${days} days`,
     'bad-unicode': (kind: TextKind) => `${TEXTS[kind]} is not valid Unicode`,
     'control-characters': (kind: TextKind) => `${TEXTS[kind]} contains control characters`,
     'empty-text': (kind: TextKind) => `${TEXTS[kind]} is empty`,
@@ -252,6 +262,8 @@ export const REFUSAL_TEXTS = {
       'the chat has sent too many test pages in a week; ask an admin, or try again later',
     'pager-never-answers': (max: number) =>
       `that address has not acknowledged ${max} test pages, so it gets no more this week; check it, or use another`,
+    'too-many-unanswered-calls': (max: number) =>
+      `${max} of your test pages to phone numbers were not acknowledged this week; use another service, or wait`,
     'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
     'too-many-test-alerts': (max: number) =>
       `you have sent ${max} urgent messages and test alerts in an hour; try again later`,
@@ -412,16 +424,6 @@ export const REFUSAL_TEXTS = {
     'no-schedule': (name: string) => hinted(`@${name} has no schedule`, `/schedule ${name} USERNAMES sets one`),
     'schedules-need-upgrade': () => 'schedules need all servers upgraded to 0.6.0; finish the upgrade first',
     'schedule-not-planned': () => 'another change of a schedule has come in between; send this one again',
-    'empty-rotation': () => 'a rotation needs at least one person; name those who take turns',
-    'twice-in-rotation': () => 'somebody is named twice in the rotation; name each person once',
-    'bad-handover': () => 'give the first handover as a local date and time without a zone, such as 2027-01-04T09:00',
-    'handover-in-past': (start: string, zone: string) =>
-      `the first handover, ${start} in ${zone}, is in the past; give the next one`,
-    'unknown-time-zone': (zone: string) => `the server knows no time zone "${zone}"; give a name such as Europe/Paris`,
-    'too-far-ahead': () => 'that is more than a year ahead; give an earlier time',
-    'bad-instant': (field: string) => `give "${field}" in ISO 8601 with an offset, such as 2027-01-04T09:00+01:00`,
-    'override-in-past': () => 'that override would end in the past; give a later end',
-    'bad-override-length': (days: number) => `an override must end after it begins, and within ${days} days`,
     'not-in-rotation': (name: string) => `you are not in the rotation of @${name}; ask an admin or its manager`,
     'only-managers-assign': (name: string) =>
       `only admins and the managers of @${name} may put somebody else on call; ask one of them`,

@@ -140,13 +140,6 @@ describe.each<[string, string, Command]>([
   });
 });
 
-test('the people on call are told when their webhook may no longer post in an announcements room', () => {
-  const world = staffed();
-  must(world, DAVE, roomOption('announcements'), { type: 'set-moderator', room: 'ops', who: 'carol', on: true });
-  const done = must(world, CAROL, { type: 'set-moderator', room: 'ops', who: 'dave', on: false });
-  expect(noticesTo(BOB, done)).toEqual([expect.stringContaining('monitor cannot page @oncall')]);
-});
-
 describe('a maintenance window', () => {
   const SNOOZE = { type: 'snooze-webhook', nick: 'monitor', minutes: 600 } as const;
 
@@ -264,4 +257,16 @@ describe('an acknowledgement with an outdated revision', () => {
     join(world);
     expect(answerTo(world, BOB, outdated)).toBe('ok');
   });
+});
+
+test("a trusted webhook's alerts still page in an announcements room after its owner has stopped moderating it", () => {
+  const world = staffed();
+  must(world, DAVE, roomOption('announcements'), { type: 'set-moderator', room: 'ops', who: 'carol', on: true });
+  must(world, CAROL, { type: 'set-moderator', room: 'ops', who: 'dave', on: false });
+  expect([pages(world, fire(world, DATABASE)), coverageGaps(world.state)]).toEqual([['bob'], []]);
+  expect(answerTo(world, HOOK, { type: 'say', room: 'ops', text: 'hello', kind: 'message' })).toMatch(
+    /only moderators/,
+  );
+  must(world, ALICE, { type: 'set-bot-budget', nick: 'monitor', own: false });
+  expect(answerTo(world, HOOK, { ...alert(DATABASE), room: '' })).toMatch(/only moderators/);
 });
