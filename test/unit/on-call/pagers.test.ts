@@ -2,16 +2,18 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import { channelHealth } from '../../../src/chat/features/outbox/channel-health';
+import { MAX_REMOVED_PAGERS } from '../../../src/chat/features/outbox/contact-methods';
 import { setMailMethod } from '../../../src/chat/features/outbox/mail-state';
 import { PagerRings, Pagers } from '../../../src/chat/features/outbox/pager-state';
 import { senderOf } from '../../../src/chat/features/outbox/senders';
+import { conversationKey } from '../../../src/chat/state/rooms';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { pass } from '../chat/monitor';
 import { CAROL, DAVE, GATEWAY, post, setFallback, setGroup } from '../chat/on-call';
 import { runQuery } from '../chat/queries';
 import { endpointOf } from '../chat/subscribing';
-import { ALICE, BOB, code, id, type World } from '../chat/world';
+import { ALICE, BOB, code, id, restored, type World } from '../chat/world';
 import { addPager, contentOf, dueBy, linkOf, listed, offer, reportOf, sendBy, setPager, withChannels } from './outbox';
 import { answerTo, fire, must, noticesTo, pages, staffed } from './staffed';
 
@@ -103,7 +105,30 @@ describe('a new pager', () => {
   });
 });
 
+test.each([
+  ['alerts', true],
+  [`synod-${'ab'.repeat(16)}`, false],
+])('for the topic %s, the first notice and the security notice warn that it can be guessed: %s', (topic, warns) => {
+  const world = withChannels();
+  must(world, BOB, { type: 'invite', code: code('phone') });
+  world.open(id(0xb2), '', { code: code('phone') });
+  const added = must(world, BOB, setPager('ntfy', topic));
+  const confirmed = must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+  const notices = [added, confirmed].map((done) => noticesTo(BOB, done).at(-1));
+  expect(notices.map((one) => one?.includes('can read and acknowledge your pages'))).toEqual([warns, warns]);
+});
+
 describe("a stranger's address", () => {
+  test('gets at most five test pages in a week from a person who appends digits, even those of their own number', () => {
+    const world = withChannels();
+    const own = '015799999999';
+    for (const digits of ['', '1', '2', '34', own]) must(world, BOB, setPager('webhook', `+4915112345678${digits}`));
+    expect(answerTo(world, BOB, setPager('webhook', '+49151123456785'))).toContain('5 of your test pages');
+    expect([answerTo(world, BOB, setPager()), answerTo(world, CAROL, setPager('webhook'))]).toEqual(['ok', 'ok']);
+    world.sweep(8 * DAY_MS);
+    for (let count = 0; count < 6; count += 1) addPager(world, BOB, 'webhook', own);
+  });
+
   test('gets at most five unanswered test pages in a week, however it is written and whoever asks', () => {
     const world = withChannels();
     const spellings = ['+15550100', '0015550100', '1-555-0100', '+1.555.0100', '15550100'];
@@ -127,11 +152,49 @@ describe('a pager is removed', () => {
     ['by a recovery', ALICE, { type: 'recover', nick: 'bob', code: code('link') }],
     ['with its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
     ['by its person', BOB, { type: 'remove-pager', service: 'ntfy' }],
-  ])('%s, and the links that it was sent end', (_, session, command) => {
+  ])('%s: its links end, and it is only told that its page is over', (_, session, command) => {
     const { world, page } = paged();
     must(world, session, command);
     expect(answerTo(world, GATEWAY, linkOf(page))).toContain('no longer');
-    expect([world.state.table(Pagers).size, dueBy(world, 'ntfy')]).toEqual([0, []]);
+    expect(sendBy(world, 'ntfy')).toMatchObject([{ kind: 'dismissal', address: 'topic', ended: page?.sent }]);
+    pass(world, 10 * MINUTE_MS);
+    expect(dueBy(world, 'ntfy')).toEqual([]);
+    pass(world, HOUR_MS);
+    expect(world.state.table(Pagers).size).toBe(0);
+  });
+
+  test('by its successor, and is then told that its page is over, while the repetitions go to the successor', () => {
+    const { world } = paged();
+    must(world, BOB, setPager('ntfy', 'second'));
+    must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+    const sent = () => sendBy(world, 'ntfy').map(({ kind, address }) => `${kind} to ${address}`);
+    expect([sent(), pagersOf(world)]).toEqual([['dismissal to topic', 'dismissal to second'], ['second ready']]);
+    pass(world, 5 * MINUTE_MS);
+    expect(sent()).toEqual(['page to second']);
+  });
+
+  test('before its page was sent, and then neither gets that page nor counts as a way to reach its person', () => {
+    const world = addPager(withChannels(), BOB);
+    fire(world, CRITICAL);
+    must(world, BOB, { type: 'remove-pager', service: 'ntfy' });
+    expect([listed(dueBy(world, 'ntfy')), reachedBy(world)]).toEqual([['dismissal to bob'], ['push']]);
+  });
+
+  test('again and again while its service is down, and only the latest few wait for their dismissals', () => {
+    const world = withChannels();
+    for (let count = 0; count < PAGER_SETUPS.ofOnePerDay; count += 1) {
+      must(world, BOB, setPager('ntfy', `topic${count}`));
+      const [{ method, test } = {}] = world.state.table(Pagers).rows().slice(-1);
+      const room = world.state.roomsByKey.get(conversationKey(keyFor(BOB), keyFor(BOB)))?.id ?? 0;
+      must(world, GATEWAY, {
+        type: 'acknowledge-page',
+        method: method ?? 0,
+        room,
+        index: test?.index ?? 0,
+        revision: 0,
+      });
+    }
+    expect(restored(world.state).table(Pagers).size).toBe(1 + MAX_REMOVED_PAGERS);
   });
 
   test.each([
@@ -299,6 +362,40 @@ describe('with two gateways,', () => {
     expect([senderOf(world.state, 'ntfy'), senderOf(world.state, 'mail')]).toEqual([SECOND, GATEWAY]);
     must(world, GATEWAY, offer('ntfy'));
     expect(senderOf(world.state, 'ntfy')).toBe(SECOND);
+  });
+
+  test("they take turns with a page that fails for its address, because the fault may be with one gateway's receiver", () => {
+    const world = twoGateways();
+    fire(world, CRITICAL);
+    const senders = [GATEWAY, SECOND].map((session) => {
+      must(world, session, reportOf(dueBy(world, 'ntfy')[0]!, 'retry'));
+      pass(world, 30_000);
+      return senderOf(world.state, 'ntfy');
+    });
+    expect(senders).toEqual([SECOND, GATEWAY]);
+  });
+
+  test('a page is withdrawn again a minute after a failover, because the dead gateway may have sent it late', () => {
+    const world = twoGateways();
+    fire(world, CRITICAL);
+    const [page] = dueBy(world, 'ntfy');
+    world.unassign(GATEWAY);
+    const send = () => dueBy(world, 'ntfy').filter((one) => must(world, SECOND, reportOf(one)));
+    must(world, CAROL, { type: 'acknowledge', room: 'ops', index: 1 });
+    expect([listed(send()), send()]).toEqual([['dismissal to bob'], []]);
+    pass(world, 70_000);
+    expect(send()).toMatchObject([{ kind: 'dismissal', ended: page?.sent }]);
+    pass(world, 70_000);
+    expect(send()).toEqual([]);
+  });
+
+  test('a page that is still open a minute after a failover is neither withdrawn nor sent again', () => {
+    const world = twoGateways();
+    fire(world, CRITICAL);
+    world.unassign(GATEWAY);
+    for (const one of dueBy(world, 'ntfy')) must(world, SECOND, reportOf(one));
+    pass(world, 70_000);
+    expect(dueBy(world, 'ntfy')).toEqual([]);
   });
 
   test('a page is not sent again if the gateway that has sent it reports that after losing the channel', () => {

@@ -17,6 +17,7 @@ import { PagingCards } from '../../state/paging';
 import { isBot } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
+import { chosenAddressWarning } from '../../values/chosen-address';
 import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import type { PersonKey } from '../../values/ids';
@@ -27,7 +28,17 @@ import { normalizeAddress, PAGER_SERVICE_NAMES, PAGER_SERVICES, PagerService } f
 import { refuse } from '../../values/refusals';
 import { sendPagerNotice } from '../credentials/sign-in';
 import { addContactMethod, type ContactMethod, channelOf, methodNumbered } from '../outbox/contact-methods';
-import { CONFIRM_MS, type Pager, PagerRings, PagerSetups, Pagers, pagerOf, pagersOf } from '../outbox/pager-state';
+import {
+  CONFIRM_MS,
+  isRemoved,
+  type Pager,
+  PagerRings,
+  PagerSetups,
+  Pagers,
+  pagerOf,
+  pagersOf,
+  removePagers,
+} from '../outbox/pager-state';
 import { queueTestPage } from '../outbox/queue';
 import { contactMethodProblem, presentOffer, senderOf } from '../outbox/senders';
 import { acknowledgeCard } from './responses';
@@ -44,14 +55,18 @@ function hashOfAddress(service: PagerService, address: string): string {
 }
 
 /** Refuses a test page beyond the limits that keep the chat from being used to ring a stranger. */
-function refuseSetup({ state, application, person, actor }: Request, addressHash: string): Result {
+function refuseSetup({ state, application, person, actor }: Request, addressHash: string, isCall: boolean): Result {
   const setups = state.table(PagerSetups);
   const { ofOnePerDay, unanswered, unansweredOfOne, ofAllPerWeek } = PAGER_SETUPS;
-  const recent = setups.find('by', person.key).filter(({ at }) => at > application.monotonicTime - DAY_MS);
+  const own = setups.find('by', person.key);
+  const recent = own.filter(({ at }) => at > application.monotonicTime - DAY_MS);
   if (recent.length >= ofOnePerDay) return refuse('too-many-pager-setups', ofOnePerDay);
   const toAddress = setups.find('addressHash', addressHash);
   if (toAddress.length >= unanswered || toAddress.filter(({ by }) => by === person.key).length >= unansweredOfOne)
     return refuse('pager-never-answers', toAddress.length);
+  // A number with digits appended may ring the same phone, and looks like any other number. So a person's calls count together.
+  if (isCall && own.filter(({ isOpenCall }) => isOpenCall).length >= unanswered)
+    return refuse('too-many-unanswered-calls', unanswered);
   return setups.size < ofAllPerWeek / (state.actsAsAdmin(actor) ? 1 : 2)
     ? undefined
     : refuse('too-many-pager-setups-in-all');
@@ -69,32 +84,33 @@ const setPager = command(
     if (senderOf(state, service) === '') return refuse('no-pager-service', service);
     if (!addressPattern.test(address)) return refuse('bad-pager-address', addressName, title);
     const addressHash = hashOfAddress(service, address);
-    const refusal = refuseSetup(request, addressHash);
+    const isCall = service === 'webhook';
+    const refusal = refuseSetup(request, addressHash, isCall);
     if (refusal) return refusal;
 
     // A confirmed pager goes on ringing until its successor is confirmed.
     const pagers = state.table(Pagers);
-    pagers.deleteAll(
-      pagersOf(state, person.key).filter((one) => one.service === service && one.unconfirmedUntil !== undefined),
-    );
+    const ofService = pagersOf(state, person.key).filter((one) => one.service === service);
+    pagers.deleteAll(ofService.filter((one) => one.unconfirmedUntil !== undefined));
     const method = addContactMethod(state, person.key, service, address);
     const origin = { method: method.number, person: person.key, service, setBy: credential.id, setAt: time };
     pagers.put({ ...origin, unconfirmedUntil: now + CONFIRM_MS, refusal: '', receipts: [] });
-    state.table(PagerSetups).put({ method: method.number, by: person.key, at: now, addressHash });
+    state.table(PagerSetups).put({ method: method.number, by: person.key, at: now, addressHash, isOpenCall: isCall });
+    const sent = `A test page is on its way to your new pager (${title}). Acknowledge it there within an hour.`;
+    const notice = [sent, chosenAddressWarning(service, address) ?? []].flat().join(' ');
     // Setting `knownTo` prevents an ordinary notification for this notice.
-    const notice = `A test page is on its way to your new pager (${title}). Acknowledge it there within an hour.`;
     tell(application, person.key, notice, NOTICE_SENDER_NICK, { knownTo: [actor.device] });
     const { room, index, position } = application.runs.at(-1) as EventRun;
     queueTestPage(state, method, { room, index, position, time });
   },
 ).publish(
-  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent. Without an address, an ntfy topic is made up; pagers says how to subscribe to it',
+  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent. Without an address, a secret ntfy topic is made up, whereas anybody who guesses a chosen one can read and acknowledge your pages; pagers says how to subscribe to it',
 );
 
 const removePager = command('remove-pager', { service: PagerService }, (request, { service }): Result => {
   const { application, state, person, credential } = request;
   const removed = pagersOf(state, person.key).filter((one) => one.service === service);
-  state.table(Pagers).deleteAll(removed);
+  removePagers(state, person.key, removed);
   if (removed.every((one) => one.unconfirmedUntil !== undefined)) return;
   sendPagerNotice(application, credential, service, 'removed');
 }).publish('remove your pager of this service');
@@ -108,14 +124,13 @@ function acknowledgeTest(application: Application, pager: Pager, { address }: Co
   tell(application, person, text, NOTICE_SENDER_NICK, { knownTo: [] });
   state.editPerson(person);
   if (unconfirmedUntil === undefined) return;
-  state
-    .table(Pagers)
-    .deleteAll(pagersOf(state, person).filter((one) => one.service === service && one.method !== method));
+  const replaced = pagersOf(state, person).filter((one) => one.service === service && one.method !== method);
+  removePagers(state, person, replaced);
   const setups = state.table(PagerSetups);
   for (const one of setups.find('addressHash', hashOfAddress(service, address)))
-    setups.put({ ...one, addressHash: '' });
+    setups.put({ ...one, addressHash: '', isOpenCall: one.isOpenCall && one.method !== method });
   const maker = state.table(Credentials).get(String(pager.setBy));
-  if (maker) sendPagerNotice(application, maker, service, 'set');
+  if (maker) sendPagerNotice(application, maker, service, 'set', chosenAddressWarning(service, address));
 }
 
 // ---- Acknowledging from outside -----------------------------------------------------------------------------------
@@ -133,7 +148,7 @@ const acknowledgePage = gatewayCommand(
     const { person: key = '', method } = methodNumbered(state, reference.method) ?? {};
     const person = state.people.get(key);
     const room = state.resolveRoom(key, reference.room) ?? '';
-    if (!method || !isReachable(state, person, room) || isLockedOut(state, person.number))
+    if (!method || isRemoved(state, method) || !isReachable(state, person, room) || isLockedOut(state, person.number))
       return refuse('page-link-ended');
     // After a restore, the reference of an earlier page may name another message.
     if ((reference.log ?? state.logId) !== state.logId) return refuse('page-link-ended');
