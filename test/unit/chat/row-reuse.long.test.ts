@@ -184,5 +184,6 @@ test('after random commands, no table mutates a row in place, and the state matc
     'pageWaits',
     'secondDismissals',
     'pagerRings',
+    'watchdogFailures',
   ]);
 });
