@@ -71,6 +71,7 @@ testPage(
     await sees(ann, /Not acknowledged: message 7 has changed/, '.toasts');
     await press(card, 'Acknowledge');
     await sees(ann, /acknowledged by ann/);
+    await press(card, 'Details');
     await press(card, 'Snooze: Disk full');
     await press(ann, 'For 4 hours');
     await sees(ann, /snoozed by ann until/);
@@ -81,14 +82,15 @@ testPage(
     await ann.locator('dialog .entry', { hasText: 'waits until' }).nth(1).waitFor();
     await inspect(ann, 'timeline');
     await press(ann.locator('dialog'), 'Close');
+    await press(card, 'Details');
     await say(ann, '/timeline #9');
     await sees(ann, 'below the severity at which its sender pages', 'dialog');
     await press(ann.locator('dialog'), 'Close');
 
     await press(ann, '2 firing');
-    await press(ann, 'Show 4 alerts');
+    await press(ann, '4 alerts');
     await sees(ann, 'db-2', '.panel');
-    expect(await ann.locator('.panel .card-title').allTextContents()).toEqual(['Disk full', 'Slow queries']);
+    expect(await ann.locator('.panel .card').allTextContents()).toEqual(['Disk full', 'Slow queries']);
     await inspect(ann, 'open-alerts');
     await press(ann, 'Resolve: Disk full');
     await until('one alert is left', async () => (await ann.locator('.panel .card').count()) === 1);

@@ -14,12 +14,11 @@ import type { Person } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
-import { alertKey, SEVERITIES } from '../../values/alerts';
+import { alertKey, highestSeverity, SEVERITIES, titleOfCard } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER } from '../../values/ids';
 import { isConversation, roomLabel } from '../../values/names';
 import { OPEN_ALERT_ROW, type OpenAlertRow } from '../../values/schedules';
-import { highestSeverity, titleOfCard } from '../alerts/card-messages';
 import { peopleToPage } from './escalation';
 import { hasOwned } from './ownership';
 import { refuseResponder } from './responses';
@@ -76,11 +75,11 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
       b.card.position - a.card.position,
   );
   return ranked.slice(0, max).map(({ card, ownership, paging, pagesMe, severity, firing }, at) => {
-    const { room, index, since } = card;
+    const { room, index, position, since } = card;
     const owner = visibleAuthor(state, person.key, ownership.owner ?? 0);
     const tracked = state.table(TrackedAlerts).ofMessage(card);
     return {
-      ...{ room: state.nameFor(person.key, room), index, title: titleOfCard(card) },
+      ...{ room: state.nameFor(person.key, room), index, position, title: titleOfCard(card) },
       ...{ sender: senderName(state, card.author), severity, since, firing, state: ownership.state },
       owner: owner && { person: owner.number, nick: owner.nick },
       until: ownership.until && toWallTime(state, ownership.until),
