@@ -100,7 +100,7 @@ async function shootInbox(browser: Browser, folder: string): Promise<void> {
     cluster.startAll();
     const port = await freePorts(1);
     await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);
-    const page = await openLaunch(browser, port, (await busyDay(cluster)).maya, SIZES.web);
+    const page = await openRoom(browser, port, (await busyDay(cluster)).maya, SIZES.web);
     await page.getByRole('button', { name: 'Inbox' }).dispatchEvent('click');
     for (const part of ['.card', '.new']) await page.locator(part).first().waitFor();
     writeFileSync(path.join(folder, 'web-inbox.webp'), await pictureOf(page));
@@ -119,7 +119,7 @@ async function shootOnCall(browser: Browser, folder: string): Promise<void> {
     cluster.startAll();
     const port = await freePorts(1);
     await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);
-    const page = await openLaunch(browser, port, (await busyNight(cluster, port)).maya, SIZES.web);
+    const page = await openRoom(browser, port, (await busyNight(cluster, port)).maya, SIZES.web, 'shop');
     await page.getByRole('button', { name: /^On call/ }).dispatchEvent('click');
     await page.locator('.weeks').first().waitFor();
     writeFileSync(path.join(folder, 'web-on-call.webp'), await pictureOf(page));
@@ -130,15 +130,15 @@ async function shootOnCall(browser: Browser, folder: string): Promise<void> {
   }
 }
 
-/** Opens #launch on a new device of Maya. */
-async function openLaunch(browser: Browser, port: number, maya: JsonClient, size: Size): Promise<Page> {
+/** Opens a room on a new device of Maya. */
+async function openRoom(browser: Browser, port: number, maya: JsonClient, size: Size, room = 'launch'): Promise<Page> {
   // Create a recovery code first, so that the banner that offers a passkey is not in the picture.
   await maya.command('/devices recovery');
   const { hash } = new URL(String((await maya.command('/devices add')).link));
   // Choose a time zone in which it is now late morning, so that the times in the picture look like a working day.
   const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
   const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
-  await page.goto(`http://127.0.0.1:${port}/${hash}&room=launch`);
+  await page.goto(`http://127.0.0.1:${port}/${hash}&room=${room}`);
   for (const name of ['Join', 'Not now']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
   await page.locator('.message').first().waitFor();
   return page;
@@ -185,7 +185,7 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
       await (typeof step === 'number' ? sleep(CLOCK_MS) : team.get(step[0])?.command(step[1], step[2] ?? 'launch'));
     }
   };
-  const visit = (size: Size) => openLaunch(browser, port, maya, size);
+  const visit = (size: Size) => openRoom(browser, port, maya, size);
   await talk(BEFORE_PICTURE);
   const chart = await browser.newPage({ deviceScaleFactor: 2 });
   await chart.setContent(CHART);
