@@ -417,7 +417,7 @@ function watchPaging(request: Request, type: PlainCommand['type']): (() => void)
   const reportGaps = watchCoverage(request);
   return () => {
     // Somebody who has just lost access hands over first, so that this opens no gap.
-    applyAccountChange(request);
+    if (ACCOUNT_COMMANDS.has(type) || CREDENTIAL_COMMANDS.has(type)) applyAccountChange(request);
     reportGaps();
   };
 }

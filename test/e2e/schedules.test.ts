@@ -17,7 +17,7 @@ test('a handover that falls into an outage happens once afterwards, and the lead
   await cluster.untilServing();
   const { session: ann } = closedLater(openSession(cluster.config, 1, { nick: 'ann' }));
   await ann.post({ type: 'join', room: 'lobby' });
-  await ann.invite({ type: 'invite-person', nick: 'bob' });
+  await closedLater(openSession(cluster.config, 2, { nick: 'bob' })).session.post({ type: 'join', room: 'lobby' });
   const start = `${new Date(Date.now() + 2 * DAY_MS).toISOString().slice(0, 10)}T09:00`;
   const timing = { days: 60, start, timeZone: 'Asia/Kolkata' };
   const schedule = { type: 'set-schedule', group: 'oncall', nicks: ['bob', 'ann'], present: 'ann', ...timing } as const;

@@ -69,8 +69,8 @@ export interface Access<Name> {
  */
 export interface TimedWork {
   /**
-   * The work's place in a sweep, lowest first. All servers must agree on the order, so new work takes the next free
-   * number.
+   * The work's place in a sweep, lowest first. All servers must agree on the order, so the work that a release knows
+   * must keep its relative order.
    */
   readonly order: number;
   isDue(state: ChatState, now: Now): boolean;

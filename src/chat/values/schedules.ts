@@ -16,7 +16,7 @@ const WHO = { person: count, nick: text };
 export const SHIFT_ROW = { ...WHO, from: count, to: optional(count), override: optional(count) };
 export type ShiftRow = ValuesOf<typeof SHIFT_ROW>;
 
-/** `by` lists the kinds of the person's contact methods that work. Without `why`, a page would reach them. */
+/** `by` lists the kinds of the person's contact methods that work. Without `why`, a page would reach them. A guest learns neither of others. */
 const Responder = nested({ ...WHO, by: listOf(text), why: optional(PagingObstacle) });
 export type Responder = Of<typeof Responder>;
 
@@ -33,7 +33,7 @@ export const ON_CALL_ROW = {
   rotation: optional(
     nested({ people: listOf(nested({ ...WHO, isSkipped: flag })), days: count, start: text, timeZone: text }),
   ),
-  /** The present shift and those of at least the next four weeks, without gaps. */
+  /** The present shift and those of at least the next four weeks and up to each person's turn, without gaps. */
   shifts: listOf(nested(SHIFT_ROW)),
   overrides: listOf(nested({ id: count, ...WHO, from: count, to: count, mayCancel: flag })),
   /** Whether the reader may change the schedule and put others on call, and whether they may put themselves on call. */

@@ -51,11 +51,20 @@ export const STANDBY_LIST = {
 };
 export type StandbyList = ValuesOf<typeof STANDBY_LIST>;
 
-/** Returns a list in which each group has the people of its shift at this time. */
+/** Returns a list in which each group has the people of its shift at this time. One that reaches nobody delays no fallback. */
 export function withShiftsAt(list: StandbyList, time: number): StandbyList {
-  const atTime = (level: StandbyLevel) => ({ ...level, ...level.shifts?.findLast(({ from }) => from <= time) });
-  const webhooks = list.webhooks.map((one) => ({ ...one, levels: one.levels.map(atTime) }));
-  return { ...list, webhooks, ownLevels: list.ownLevels.map(atTime) };
+  const atTime = (levels: readonly StandbyLevel[]) => {
+    let savedMs = 0;
+    return levels.map(({ afterMs, people, shifts }, at) => {
+      const shift = shifts?.findLast(({ from }) => from <= time);
+      const level = { afterMs: Math.max(0, afterMs - savedMs), people: shift?.people ?? people };
+      const isReached = !shift || list.people.some(({ person }) => shift.people.includes(person));
+      if (!isReached) savedMs += Math.max(0, (levels[at + 1]?.afterMs ?? 0) - afterMs);
+      return level;
+    });
+  };
+  const webhooks = list.webhooks.map((one) => ({ ...one, levels: atTime(one.levels) }));
+  return { ...list, webhooks, ownLevels: atTime(list.ownLevels) };
 }
 
 /** How many of one webhook's refused alerts are listed afterwards, and the length of their titles in UTF-16 units. */

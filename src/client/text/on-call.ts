@@ -22,7 +22,7 @@ export function formatAlertState(
 
 /** Whether a page would reach somebody, as words that follow their name: `is paged by push and e-mail`, or `cannot sign in`. */
 export function formatReachability({ by, why }: Responder): string {
-  return why ? OBSTACLES[why] : `is paged by ${by.join(' and ')}`;
+  return why ? OBSTACLES[why] : `is paged${by.length > 0 ? ` by ${by.join(' and ')}` : ''}`;
 }
 
 /** The last digits of an override's ID, by which `/cover cancel` finds it. The whole ID is too long to type. */

@@ -132,7 +132,9 @@ class Run {
     const { history, audiences, state } = this.world;
     const readers = (at: number) => audiences[this.eventsChecked + at]?.map((key) => state.nickOf(key)) ?? [];
     const events = history.slice(this.eventsChecked);
-    return events.flatMap(({ kind, text }, at) => (kind === 'notice' && text.includes(words) ? readers(at) : [])).sort();
+    return events
+      .flatMap(({ kind, text }, at) => (kind === 'notice' && text.includes(words) ? readers(at) : []))
+      .sort();
   }
 
   /** Those of these people who can get a notice, in alphabetical order. */
@@ -185,7 +187,11 @@ class Run {
     }
     this.sweep();
     this.check();
-    for (let count = 0; mayExtend && (model.instants.at(-1) ?? Number.POSITIVE_INFINITY) < time + 90 * DAY_MS; count += 1) {
+    for (
+      let count = 0;
+      mayExtend && (model.instants.at(-1) ?? Number.POSITIVE_INFINITY) < time + 90 * DAY_MS;
+      count += 1
+    ) {
       expect(count).toBeLessThan(100);
       this.extend(this.propose());
     }
@@ -217,8 +223,9 @@ function setSchedule(run: Run, pick: Pick): void {
   const holder = present ?? (model.holder || (nicks[0] as string));
   const length = Math.ceil(120 / days) + 1;
   const instants = Array.from({ length }, (_, at) => instantAt(local + at * days * DAY_MS, timeZone) + errorMs);
+  const isSameOrder = model.order.join() === nicks.join();
   Object.assign(model, { order: nicks, holder, local, days, timeZone, instants });
-  if (!hasTiming) model.continueAfter(holder);
+  if (!hasTiming && !isSameOrder) model.continueAfter(holder);
 }
 
 function addOverride(run: Run, pick: Pick): void {

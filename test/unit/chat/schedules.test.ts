@@ -8,7 +8,7 @@ import { DAY_MS, HOUR_MS, MAX_OVERRIDES, MAX_OVERRIDES_OF_ONE } from '../../../s
 import { withShiftsAt } from '../../../src/chat/values/standby';
 import { keyFor } from '../../support/people';
 import { monitored, report } from './monitor';
-import { BOT, CAROL, DAVE, GATEWAY, GUEST, nicksOf, OUTSIDER, post, setGroup } from './on-call';
+import { BOT, CAROL, DAVE, GATEWAY, GUEST, nicksOf, OUTSIDER, post, setFallback, setGroup } from './on-call';
 import { formattedQuery, runQuery } from './queries';
 import { answerTo, goTo, NOW, noticesTo, onCall, scheduled, setSchedule, unscheduled } from './scheduled';
 import { subscribing, VAPID } from './subscribing';
@@ -139,7 +139,17 @@ describe('setting a rotation', () => {
     const world = scheduled();
     const done = post(world, ALICE, setSchedule({ nicks: ['carol', 'dave'] }));
     expect(shifts(world).map((one) => one.split(' ')[0])).toEqual(['bob', 'carol', 'dave', 'carol']);
-    expect(noticesTo(BOB, done)).toEqual(['alice has set the schedule of @oncall. You have no further shifts.']);
+    expect(noticesTo(BOB, done)).toEqual([
+      'alice has set the schedule of @oncall. You are no longer in its rotation. You still have a shift that ends at 2027-01-11 09:00 Europe/Berlin.',
+    ]);
+  });
+
+  test('a change of the length or of the present person does not change who is next', () => {
+    const world = scheduled({ present: 'carol' });
+    for (const change of [{ days: 14 }, { present: 'dave' }]) {
+      post(world, ALICE, { type: 'set-schedule', group: 'oncall', nicks: ['carol', 'dave', 'bob'], ...change });
+      expect(shifts(world, 2)[1]).toBe('carol 01-11T08:00');
+    }
   });
 
   test('saving the same schedule again tells nobody, and is not audited', () => {
@@ -340,6 +350,33 @@ describe('handovers', () => {
   });
 });
 
+test('during an outage, a fallback does not wait for a new person who has no contact method', () => {
+  const world = withPhones(scheduled(), BOB, DAVE);
+  world.does(ALICE, setGroup('leads', 'dave'), setFallback('oncall', 'leads', 15));
+  const [list] = runQuery(world.state, keyFor(GATEWAY), 'standby-list', { known: '' }) ?? [];
+  const delayAt = (time: number) => list && withShiftsAt(list, time).webhooks[0]?.levels[1]?.afterMs;
+  expect([delayAt(Date.parse(MONDAY) - 1), delayAt(Date.parse(MONDAY))]).toEqual([HOUR_MS / 4, 0]);
+});
+
+describe('a guest in a rotation', () => {
+  test('can cover, and sees the shifts without the names of people whom they may not see', () => {
+    const world = withPhones(scheduled({ nicks: ['outsider', 'gus'] }), BOB);
+    expect(rowFor(world, GUEST)).toMatchObject({
+      onCall: [{ nick: 'bob', by: [] }],
+      next: { person: 0, nick: 'somebody' },
+    });
+    expect(JSON.stringify(rowFor(world, GUEST))).not.toContain('outsider');
+    expect([answerTo(world, GUEST, cover()), onCall(world)]).toEqual(['ok', 'gus']);
+  });
+
+  test('hands over at their end date, before the same sweep pages anybody else in their place', () => {
+    const world = withPhones(scheduled({ nicks: ['carol', 'gus'], present: 'gus' }), CAROL, GUEST);
+    world.does(ALICE, { type: 'make-guest', who: 'gus', until: Date.parse(NOW) + 1000 });
+    expect(paged(world, fire(world, 'db'))).toEqual(['gus']);
+    expect(paged(world, goTo(world, Date.parse(NOW) + 2000))).toEqual(['carol']);
+  });
+});
+
 describe('overrides', () => {
   test('a member covers from now until the next handover, and both are told', () => {
     const world = withPhones(scheduled(), DAVE);
@@ -410,7 +447,7 @@ describe('overrides', () => {
     const world = scheduled();
     expect(answerTo(world, DAVE, cover({ nick: 'carol' }))).toContain('may put somebody else on call');
     expect(answerTo(world, OUTSIDER, cover())).toContain('not in the rotation');
-    expect(answerTo(world, GUEST, cover())).toContain('guest');
+    expect(answerTo(world, GUEST, cover())).toContain('there is no group');
     expect(answerTo(world, ALICE, cover({ nick: 'carol' }))).toBe('ok');
     for (const session of [CAROL, BOB])
       expect(answerTo(world, session, cancel(world))).toContain('may put somebody else on call');
@@ -451,6 +488,16 @@ describe('people who lose access', () => {
     expect(shifts(world)).toEqual(['carol 01-04T12:00', 'carol 01-11T08:00', 'dave 01-18T08:00', 'carol 01-25T08:00']);
     expect(toAdmins(done)).toEqual(['bob was removed, and has left the schedule of @oncall.']);
     expect([onCall(world), noticesTo(ALICE, done)]).toEqual(['carol', []]);
+  });
+
+  test('an invitee is skipped until they have joined, and the admins are told', () => {
+    const world = unscheduled();
+    world.does(ALICE, { type: 'invite-person', nick: 'erin', code: code('erin') });
+    const done = post(world, ALICE, setSchedule({ nicks: ['erin', 'dave'] }));
+    expect(toAdmins(done).join()).toContain('erin has not joined the chat yet, and is skipped');
+    expect(shifts(world, 2)[1]).toBe('dave 01-11T08:00');
+    world.open(id(0xee), '', { code: code('erin') });
+    expect(shifts(world, 2)[1]).toBe('erin 01-11T08:00');
   });
 
   test('their overrides end with them', () => {

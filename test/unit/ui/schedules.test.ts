@@ -82,6 +82,16 @@ describe('/cover', () => {
     expect(parse(`/cover ${typed}`)).toEqual({ type: 'add-override', group: 'oncall', ...fields });
   });
 
+  test("covers all of a colleague's shift that an override interrupts", () => {
+    const shifts = [
+      { ...BOB, from: monday(0), to: saturday },
+      { ...CAROL, from: saturday, to: saturday + HOUR, override: 7 },
+      { ...BOB, from: saturday + HOUR, to: monday(1) },
+      { ...ALICE, from: monday(1), to: monday(2) },
+    ];
+    expect(parse('/cover for bob', [onCallRow({ shifts })])).toMatchObject({ to: iso(monday(1)) });
+  });
+
   test('finds the group by the colleague or by where the user may cover, and otherwise asks for it', () => {
     expect(parse('/cover for bob', [db, onCallRow()])).toMatchObject({ group: 'oncall' });
     expect(parse('/cover now', [{ ...db, mayCover: false }, onCallRow()])).toMatchObject({ group: 'oncall' });

@@ -38,6 +38,7 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
   'allow-urgent': ['profile', 'Let urgent messages through'],
   groups: ['user-groups', 'Find a group'],
   group: ['user-groups', 'Create', 'Add', 'Remove', 'Fallback group', 'Managers'],
+  schedule: ['schedule', 'First handover'],
   coverage: ['coverage', 'Who would be paged now'],
   'health-pages': ['coverage', 'Page this group', 'Page the admins'],
   ignore: ['person', 'Ignore'],
@@ -80,6 +81,8 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
   unpin: 'it is in the menu of a message',
   pins: 'it is in the header of a room',
   alerts: 'it is in the header of a room',
+  oncall: 'it is in the sidebar',
+  cover: 'it is on the On call screen',
   goto: 'links, results of a search and the inbox lead to messages',
   open: 'a link opens with a click',
   me: 'it is a way to write, as *italics* are',
@@ -104,6 +107,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ level: BELL, favourite: BELL },
   ...{ 'post-cards': PROGRAMS, 'edit-cards': PROGRAMS, alert: PROGRAMS, heartbeat: PROGRAMS },
   ...{ 'resolve-alert': ON_CARD, 'acknowledge-alerts': ON_CARD, snooze: ON_CARD },
+  'cancel-override': 'it is on the On call screen',
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(
     [
@@ -143,7 +147,8 @@ test('each slash command has a button in a dialog, or is listed as an exception'
 
 test('each chat command can be sent from a dialog of the web app, or is listed as an exception', () => {
   const all = readdirSync(DIALOGS).map(textOf).join('\n');
-  const isSent = (type: string) => new RegExp(`\\b(post|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
+  const isSent = (type: string) =>
+    new RegExp(`\\b(post|send|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
   const types = GroupCommand.members.map(({ type }) => type as string);
   expect(types.filter((type) => !isSent(type)).sort()).toEqual(Object.keys(NOT_SENT).sort());
 });

@@ -312,7 +312,7 @@ export const alerts = feature({
     accounts: ['set-alert-group', 'set-heartbeat'],
   },
   timedWork: {
-    order: 6,
+    order: 7,
     isDue: (state, now) =>
       isLookDue(state, now) ||
       [dueSummaries, dueEscalations, answeredAlerts, unreachableChanges].some((due) => due(state, now).length > 0),

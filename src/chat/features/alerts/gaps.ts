@@ -175,5 +175,5 @@ export const gaps = feature({
   commands: [{ ...reportGap, since: VERSION_0_6 }],
   queries: [standbyList],
   tables: [Gaps],
-  timedWork: { order: 9, isDue, run: postGap },
+  timedWork: { order: 10, isDue, run: postGap },
 });

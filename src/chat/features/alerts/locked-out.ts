@@ -97,7 +97,7 @@ function lockedOutSenders(state: ChatState): readonly Person[] {
 
 export const lockedOut = feature({
   timedWork: {
-    order: 7,
+    order: 8,
     isDue: (state) => lockedOutSenders(state).length > 0,
     run: (application) => endPagesOf(application, lockedOutSenders(application.state)),
   },

@@ -130,5 +130,5 @@ export const reminders = feature({
     },
   },
   access: { guests: ['later', 'reminders'] },
-  timedWork: { order: 4, isDue: (state, { time }) => remindersToFire(state, time).length > 0, run: fireReminders },
+  timedWork: { order: 5, isDue: (state, { time }) => remindersToFire(state, time).length > 0, run: fireReminders },
 });

@@ -82,13 +82,22 @@ export function hasOpenClient(state: ChatState, { key }: Person): boolean {
 }
 
 /** @param isTrusted whether the sender's pages may add a member to a public room */
-export function recipientIn(state: ChatState, person: Person, room: Room, isTrusted: boolean): Recipient {
+export function canBePagedIn(state: ChatState, person: Person, room: Room, isTrusted: boolean): boolean {
   const mayBeAdded = isTrusted && !isOutsider(person, room) && person.rooms.size < state.limits.roomsPerPerson;
-  if (person.state === 'invited') return { person, obstacle: 'not-joined' };
-  if (isLockedOut(state, person.number)) return { person, obstacle: 'locked-out' };
-  if (!person.rooms.has(room.key) && !mayBeAdded) return { person, obstacle: 'outside' };
-  if (workingContactMethods(state, person).length === 0) return { person, obstacle: 'no-device' };
-  return { person, obstacle: allowsUrgent(state, person.key) ? undefined : 'declined' };
+  return person.rooms.has(room.key) || mayBeAdded;
+}
+
+/** Why a page would not wake a person; undefined if it would. @param isInside whether they can be paged in its room */
+export function obstacleFor(state: ChatState, person: Person, isInside: boolean): PagingObstacle | undefined {
+  if (person.state === 'invited') return 'not-joined';
+  if (isLockedOut(state, person.number)) return 'locked-out';
+  if (!isInside) return 'outside';
+  if (workingContactMethods(state, person).length === 0) return 'no-device';
+  return allowsUrgent(state, person.key) ? undefined : 'declined';
+}
+
+export function recipientIn(state: ChatState, person: Person, room: Room, isTrusted: boolean): Recipient {
+  return { person, obstacle: obstacleFor(state, person, canBePagedIn(state, person, room, isTrusted)) };
 }
 
 /** Returns a group and its fallbacks as they would be paged for a room. A group that reaches nobody delays no fallback. */

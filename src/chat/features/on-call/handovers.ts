@@ -6,11 +6,11 @@
 import { counted, formatDuration } from '../../../lib/format';
 import { count, type Of, typed } from '../../../lib/schema';
 import type { Application, Request } from '../../rules/application';
-import { allowsUrgent, UrgentMessages } from '../../rules/escalations';
+import { UrgentMessages } from '../../rules/escalations';
 import type { Now } from '../../rules/feature';
 import { tell, tellAdmins } from '../../rules/notices';
 import { alertGroupOf, pagingRoomsOf, senderName, trustedGroupOf, withFallbacks } from '../../rules/paging-rights';
-import { hasAccess, isLockedOut, mayRead, maySee } from '../../rules/visibility';
+import { hasAccess, mayRead, maySee } from '../../rules/visibility';
 import { AlertCards, AlertGroups } from '../../state/alerts';
 import { PagingSettings, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
@@ -23,7 +23,7 @@ import { OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MAX_HANDOVERS } from '../../values/limits';
 import { addDays, formatLocalTime, formatWithOffset, offsetOf } from '../../values/local-times';
 import { roomLabel } from '../../values/names';
-import { recipientIn, workingContactMethods } from './coverage';
+import { canBePagedIn, obstacleFor } from './coverage';
 import { keptHandovers, timingAfter } from './handover-times';
 import { openAlertsOf } from './open-alerts';
 import { advance, availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
@@ -93,6 +93,11 @@ export function outOfDateSchedules(state: ChatState, { time }: Pick<Now, 'time'>
 
 // ---- Making it so -------------------------------------------------------------------------------------------------
 
+/** For rate limiting: how many table entries could be scanned in the time that it takes to work out a schedule's shifts. */
+export function costOf({ people, handovers, overrides }: Schedule): number {
+  return (overrides.length + 1) * (people.length + handovers.length + overrides.length);
+}
+
 /** Applies every schedule that a change of an account, or the time, has put out of date. */
 export function applySchedules(application: Application): void {
   for (const schedule of outOfDateSchedules(application.state, application)) applySchedule(application, schedule);
@@ -100,14 +105,7 @@ export function applySchedules(application: Application): void {
 
 /** Like `applySchedules`, after a command that may have changed who can take a shift. */
 export function applyAccountChange({ application, state, actor }: Request): void {
-  const sizes = state
-    .table(Schedules)
-    .rows()
-    .map((one) => peopleIn(one).length + one.handovers.length);
-  application.work.chargeScan(
-    actor.person,
-    sizes.reduce((sum, size) => sum + size, 0),
-  );
+  for (const schedule of state.table(Schedules).rows()) application.work.chargeScan(actor.person, costOf(schedule));
   applySchedules(application);
 }
 
@@ -147,7 +145,8 @@ function reportAbsences(application: Application, group: UserGroup, before: Sche
     if (!person) return `An invitation has expired, so its person has left ${of}.`;
     if (person.state === 'removed') return `${person.nick} was removed, and has left ${of}.`;
     const isSkipped = after?.skipped.includes(number) && !before.skipped.includes(number);
-    return isSkipped ? `${person.nick} cannot sign in, and is skipped in ${of} until that changes.` : [];
+    const why = OBSTACLES[person.state === 'invited' ? 'not-joined' : 'locked-out'];
+    return isSkipped ? `${person.nick} ${why}, and is skipped in ${of} until that changes.` : [];
   });
   if (!after) lines.push(`Nobody is left in its rotation, so ${of} has ended. Set a new one with /schedule.`);
   if (lines.length > 0) tellAdmins(application, lines.join('\n'));
@@ -194,15 +193,16 @@ function webhooksPaging(state: ChatState, { number }: UserGroup): readonly numbe
   return rules.flatMap(({ author }) => (pages(author) ? author : [])).sort((a, b) => a - b);
 }
 
-/** Why a page for this group would not wake a person; undefined if it would. */
-export function obstacleToPage(state: ChatState, group: UserGroup, person: Person): PagingObstacle | undefined {
-  if (person.state === 'invited') return 'not-joined';
-  if (isLockedOut(state, person.number)) return 'locked-out';
+/** Returns a function that tells why a page for this group would not wake a person, or undefined if it would. */
+export function obstaclesIn(state: ChatState, group: UserGroup): (person: Person) => PagingObstacle | undefined {
   const trusted = webhooksPaging(state, group).filter((author) => trustedGroupOf(state, author));
-  const rooms = trusted.flatMap((author) => pagingRoomsOf(state, author));
-  if (rooms.some((room) => recipientIn(state, person, room, true).obstacle === 'outside')) return 'outside';
-  if (workingContactMethods(state, person).length === 0) return 'no-device';
-  return allowsUrgent(state, person.key) ? undefined : 'declined';
+  const rooms = [...new Set(trusted.flatMap((author) => pagingRoomsOf(state, author)))];
+  return (person) =>
+    obstacleFor(
+      state,
+      person,
+      rooms.every((room) => canBePagedIn(state, person, room, true)),
+    );
 }
 
 const ADVICE: Readonly<Partial<Record<PagingObstacle, string>>> = {
@@ -230,7 +230,7 @@ export function tellScheduled(
     const found = state.personNumbered(other);
     return found && maySee(state, person.key, found.key) ? found.nick : 'Somebody else';
   };
-  const obstacle = warns ? obstacleToPage(state, group, person) : undefined;
+  const obstacle = warns ? obstaclesIn(state, group)(person) : undefined;
   const warning = obstacle && `Warning: a page may not reach you: ${person.nick} ${OBSTACLES[obstacle]}.`;
   const lines = [write(nameOf), ...(warning ? [`${warning} ${ADVICE[obstacle] ?? ''}`.trim()] : [])];
   tell(application, person.key, lines.join('\n'));

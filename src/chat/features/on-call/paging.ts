@@ -400,5 +400,5 @@ export const paging = feature({
     },
   },
   access: { guests: ['acknowledge-alerts', 'snooze'], accounts: ['set-alert-expiry', 'set-health-group'] },
-  timedWork: { order: 8, isDue, run },
+  timedWork: { order: 9, isDue, run },
 });

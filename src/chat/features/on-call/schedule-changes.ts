@@ -20,7 +20,7 @@ import { isLocalTime } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
 import { Settings, TimeZone } from '../settings/settings';
 import { advance, availabilityIn, regularPerson, rotated } from './shifts';
-import { findGroup, findMembers, groupToManage, withoutAt } from './user-groups';
+import { findMembers, groupToManage, withoutAt } from './user-groups';
 
 const DEFAULT_SHIFT_DAYS = 7;
 
@@ -37,10 +37,22 @@ export const SCHEDULE_FIELDS = {
 };
 export type ScheduleFields = ValuesOf<typeof SCHEDULE_FIELDS>;
 
-export function findScheduled({ state, actor }: Asker, name: string) {
-  const group = maySeeGroups(state, actor) ? findGroup(state, name) : refuse('no-such-group', withoutAt(name));
-  if ('code' in group) return group;
+/** Whether somebody may know of a group's schedule. A guest may if it puts them on call. */
+export function maySeeSchedule({ state, actor }: Asker, group: UserGroup): boolean {
   const schedule = scheduleOf(state, group);
+  const { number = 0 } = state.people.get(actor.person) ?? {};
+  return maySeeGroups(state, actor) || (schedule !== undefined && peopleIn(schedule).includes(number));
+}
+
+export function findVisibleGroup(asker: Asker, name: string): UserGroup | Refusal {
+  const group = groupNamed(asker.state, withoutAt(name));
+  return group && maySeeSchedule(asker, group) ? group : refuse('no-such-group', withoutAt(name));
+}
+
+export function findScheduled(asker: Asker, name: string) {
+  const group = findVisibleGroup(asker, name);
+  if ('code' in group) return group;
+  const schedule = scheduleOf(asker.state, group);
   return schedule ? { group, schedule } : refuse('no-schedule', group.name);
 }
 
@@ -110,8 +122,9 @@ export function proposedSchedule(
   if (!plan) return refuse('schedule-not-planned');
   const [onlyMember] = group.members.length === 1 ? group.members : [];
   const holder = chosen[0] ?? before?.holder ?? onlyMember ?? (listed[0] as number);
-  // Without a new start, the rotation continues after the present person, who would otherwise get two shifts in a row.
-  const people = fields.start === undefined ? rotated(listed, listed.indexOf(holder) + 1) : listed;
+  // A changed list without a new start continues after the present person, who could otherwise get two shifts in a row.
+  const beginsWithNext = fields.start !== undefined || listed.join() === before?.people.join();
+  const people = beginsWithNext ? listed : rotated(listed, listed.indexOf(holder) + 1);
   const { overrides = [], notified = [], skipped = [] } = before ?? {};
   const since = before && regularPerson(before, isAvailable) === holder ? before.since : time;
   const schedule = { group: group.number, people, holder, since, ...plan, overrides, notified, skipped, dueAt: 0 };

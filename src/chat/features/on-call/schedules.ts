@@ -6,7 +6,7 @@ import type { Request } from '../../rules/application';
 import { command, feature, type Result } from '../../rules/feature';
 import { mayManageGroup, refuseOnCall } from '../../rules/paging-rights';
 import type { Person } from '../../state/people';
-import { hasSameTiming, type Override, peopleIn, type Schedule, Schedules, scheduleOf } from '../../state/schedules';
+import { hasSameTiming, type Override, type Schedule, Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
@@ -21,7 +21,7 @@ import {
 } from '../../values/limits';
 import { formatLocalTime, parseInstant } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
-import { applySchedule, applySchedules, formatTimeIn, outOfDateSchedules, tellScheduled } from './handovers';
+import { applySchedule, applySchedules, costOf, formatTimeIn, outOfDateSchedules, tellScheduled } from './handovers';
 import { alertRooms, openAlerts } from './open-alerts';
 import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
 import { onCall, preview, shiftList } from './shift-queries';
@@ -64,6 +64,12 @@ function nextTurnOf(state: ChatState, schedule: Schedule | undefined, person: nu
   return coming.find((one) => one.person === person)?.from;
 }
 
+/** A sentence about the shifts that somebody still has although they have left the rotation; '' if there are none. */
+function remainingDuty(state: ChatState, schedule: Schedule | undefined, person: number): string {
+  const last = schedule && shiftsOf(schedule, availabilityIn(state)).findLast((one) => one.person === person);
+  return last?.to && schedule ? ` You still have a shift that ends at ${formatTimeIn(schedule, last.to)}.` : '';
+}
+
 /** Tells everybody whose next turn has moved, except the sender. */
 function tellOfNewShifts(
   request: Request,
@@ -84,7 +90,7 @@ function tellOfNewShifts(
     if (isUnchanged || person === sender.number) continue;
     const turn = after && from ? `Your next shift begins at ${formatTimeIn(after, from)}.` : 'You are in its rotation.';
     const what = `${after ? 'set' : 'removed'} the schedule of @${group.name}`;
-    const effect = isIn ? turn : 'You have no further shifts.';
+    const effect = isIn ? turn : `You are no longer in its rotation.${remainingDuty(state, after, person)}`;
     tellScheduled(application, group, person, (nameOf) => `${nameOf(sender.number)} has ${what}. ${effect}`);
   }
 }
@@ -129,7 +135,7 @@ function findCover(request: Request, group: UserGroup, schedule: Schedule, nick:
   const [person] = found as [Person];
   const isManager = mayManageGroup(state, actor, group);
   if (!isManager && person.number !== sender.number) return refuse('only-managers-assign', group.name);
-  if (person.state !== 'active' || !availabilityIn(state)(person.number)) return refuse('cannot-cover', person.nick);
+  if (!availabilityIn(state)(person.number)) return refuse('cannot-cover', person.nick);
   const own = schedule.overrides.filter(({ by }) => by === sender.number);
   if (!isManager && own.length >= MAX_OVERRIDES_OF_ONE) return refuse('too-many-overrides', MAX_OVERRIDES_OF_ONE);
   if (schedule.overrides.length >= MAX_OVERRIDES) return refuse('too-many-overrides', MAX_OVERRIDES);
@@ -152,7 +158,7 @@ function coveredBy(state: ChatState, without: Schedule, { person, from, to }: Ov
   return [...new Set(shifts.map((one) => one.person))].filter((one) => one !== person);
 }
 
-function formatSpan(schedule: Schedule, { from, to }: Override, time: number): string {
+function formatOverride(schedule: Schedule, { from, to }: Override, time: number): string {
   const start = from <= time ? 'now' : formatTimeIn(schedule, from);
   return `from ${start} until ${formatTimeIn(schedule, to)} (${formatDuration(to - Math.max(from, time))})`;
 }
@@ -171,7 +177,7 @@ const addOverride = command(
     if ('code' in span) return span;
     const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number };
     const covered = coveredBy(state, schedule, override);
-    const when = `in @${group.name} ${formatSpan(schedule, override, application.time)}`;
+    const when = `in @${group.name} ${formatOverride(schedule, override, application.time)}`;
     for (const one of covered)
       tellScheduled(application, group, one, (nameOf) => `${nameOf(person.number)} covers for you ${when}.`);
     const isLater = span.from > application.time;
@@ -200,7 +206,7 @@ const cancelOverride = command(
     if (!mayCancel(request, group, override)) return refuse('only-managers-assign', group.name);
     const since = override.from <= time ? Math.max(schedule.since, time) : schedule.since;
     const without = { ...schedule, since, overrides: schedule.overrides.filter((one) => one !== override) };
-    const when = `in @${group.name} ${formatSpan(schedule, override, time)}`;
+    const when = `in @${group.name} ${formatOverride(schedule, override, time)}`;
     for (const one of [override.person, ...coveredBy(state, without, override)]) {
       const effect = one === override.person ? 'You no longer cover' : 'Nobody covers for you any more';
       tellScheduled(
@@ -218,11 +224,7 @@ const cancelOverride = command(
 );
 
 function change({ application, actor }: Request, schedule: Schedule, informed: readonly number[] = []): void {
-  const { overrides, handovers } = schedule;
-  application.work.chargeScan(
-    actor.person,
-    peopleIn(schedule).length + overrides.length * (overrides.length + handovers.length),
-  );
+  application.work.chargeScan(actor.person, costOf(schedule));
   applySchedule(application, schedule, informed);
 }
 
@@ -235,6 +237,7 @@ export const schedules = feature({
   ],
   queries: [onCall, shiftList, preview, openAlerts, alertRooms],
   tables: [Schedules],
-  access: { guests: ['on-call', 'open-alerts', 'alert-rooms'] },
-  timedWork: { order: 10, isDue: (state, now) => outOfDateSchedules(state, now).length > 0, run: applySchedules },
+  access: { guests: ['add-override', 'cancel-override', 'on-call', 'shifts', 'open-alerts', 'alert-rooms'] },
+  // This runs right after accounts have ended, so that the later steps of that sweep page the right person.
+  timedWork: { order: 3, isDue: (state, now) => outOfDateSchedules(state, now).length > 0, run: applySchedules },
 });

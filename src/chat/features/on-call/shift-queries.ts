@@ -4,11 +4,10 @@ import { toDate } from '../../../lib/format';
 import { optional, text } from '../../../lib/schema';
 import { type DateOf, listed, type QueryContext, query } from '../../rules/feature';
 import { alertGroupOf, mayManageGroup, withFallbacks } from '../../rules/paging-rights';
-import { maySeeGroups } from '../../rules/visibility';
+import { maySeeGroups, visibleAuthor } from '../../rules/visibility';
 import { AlertGroups } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import { type Schedule, scheduleOf } from '../../state/schedules';
-import type { ChatState } from '../../state/state';
 import { groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { OBSTACLES } from '../../values/coverage';
@@ -18,10 +17,17 @@ import { explain, type Refusal, refuse } from '../../values/refusals';
 import { ON_CALL_ROW, type OnCallRow, type Responder, SHIFT_ROW, type ShiftRow } from '../../values/schedules';
 import { contactKindsOf } from './coverage';
 import { planHandovers } from './handover-times';
-import { obstacleToPage, presentStateOf } from './handovers';
-import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
+import { obstaclesIn, presentStateOf } from './handovers';
+import {
+  findScheduled,
+  findVisibleGroup,
+  mayCancel,
+  mayCover,
+  maySeeSchedule,
+  proposedSchedule,
+  SCHEDULE_FIELDS,
+} from './schedule-changes';
 import { availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
-import { findGroup } from './user-groups';
 
 /** Four weeks from any time of today. */
 const TIMELINE_MS = 29 * DAY_MS;
@@ -29,8 +35,14 @@ const TIMELINE_MS = 29 * DAY_MS;
 const MIN_PREVIEWED = 6;
 
 const messageOf = (refusal: Refusal) => explain(refusal).message;
-const named = (state: ChatState, person: number) => ({ person, nick: state.personNumbered(person)?.nick ?? '' });
-const rowOf = (state: ChatState, shift: Shift): ShiftRow => ({ ...shift, ...named(state, shift.person) });
+
+/** Names a person, unless the reader is a guest who may not know of them. */
+function named({ state, actor }: QueryContext, number: number) {
+  const { nick } = visibleAuthor(state, actor.person, number) ?? {};
+  return nick ? { person: number, nick } : { person: 0, nick: 'somebody' };
+}
+
+const rowOf = (context: QueryContext, shift: Shift): ShiftRow => ({ ...shift, ...named(context, shift.person) });
 
 /** A schedule as it is at the time of a query, which may be later than the last round. */
 function lookAt({ state, time = state.time }: QueryContext, stored: Schedule | undefined) {
@@ -47,26 +59,37 @@ function lookAt({ state, time = state.time }: QueryContext, stored: Schedule | u
 function onCallRow(context: QueryContext, group: UserGroup): OnCallRow {
   const { state, actor, time = state.time } = context;
   const { schedule, shifts } = lookAt(context, scheduleOf(state, group));
+  const obstacleTo = obstaclesIn(state, group);
   const responder = (number: number): Responder => {
     const person = state.personNumbered(number) as Person;
-    return { ...named(state, number), by: contactKindsOf(state, person), why: obstacleToPage(state, group, person) };
+    const isKnown = maySeeGroups(state, actor) || person.key === actor.person;
+    return {
+      ...named(context, number),
+      by: isKnown ? contactKindsOf(state, person) : [],
+      why: isKnown ? obstacleTo(person) : undefined,
+    };
   };
+  const firstTurns =
+    schedule?.people.map((one) => shifts.findIndex(({ person, override }) => person === one && !override)) ?? [];
   const [next] = takeovers(shifts);
-  const fallback = group.fallback && groupNumbered(state, group.fallback.group);
+  const fallback =
+    group.fallback && maySeeGroups(state, actor) ? groupNumbered(state, group.fallback.group) : undefined;
   return {
     group: group.name,
     onCall: (shifts[0] ? [shifts[0].person] : group.members.slice(0, MAX_PAGED)).map(responder),
     until: next?.from,
     next: next && responder(next.person),
-    fallback: fallback && { name: fallback.name, afterMinutes: group.fallback.afterMinutes },
+    fallback: fallback && group.fallback && { name: fallback.name, afterMinutes: group.fallback.afterMinutes },
     rotation: schedule && {
-      people: schedule.people.map((one) => ({ ...named(state, one), isSkipped: schedule.skipped.includes(one) })),
+      people: schedule.people.map((one) => ({ ...named(context, one), isSkipped: schedule.skipped.includes(one) })),
       ...{ days: schedule.days, start: schedule.start, timeZone: schedule.timeZone },
     },
-    shifts: shifts.filter(({ from }) => from < time + TIMELINE_MS).map((one) => rowOf(state, one)),
+    shifts: shifts
+      .filter(({ from }, at) => from < time + TIMELINE_MS || at <= Math.max(...firstTurns))
+      .map((one) => rowOf(context, one)),
     overrides: (schedule?.overrides ?? []).map((one) => {
       const { id, person, from, to } = one;
-      return { id, ...named(state, person), from, to, mayCancel: mayCancel(context, group, one) };
+      return { id, ...named(context, person), from, to, mayCancel: mayCancel(context, group, one) };
     }),
     mayManage: mayManageGroup(state, actor, group),
     mayCover: schedule !== undefined && mayCover(context, group, schedule),
@@ -87,10 +110,9 @@ export const onCall = query('on-call', {
   row: ON_CALL_ROW,
   advice: 'give the name of a group',
   answer: (context, { group: name }) => {
-    const { state, actor } = context;
-    if (!maySeeGroups(state, actor)) return [];
+    const { state } = context;
     if (name !== undefined) {
-      const group = findGroup(state, name);
+      const group = findVisibleGroup(context, name);
       return 'code' in group ? messageOf(group) : [onCallRow(context, group)];
     }
     const rules = state.table(AlertGroups).rows();
@@ -98,14 +120,14 @@ export const onCall = query('on-call', {
     return state
       .table(UserGroups)
       .rows()
-      .filter((group) => paged.has(group) || scheduleOf(state, group))
+      .filter((group) => (paged.has(group) || scheduleOf(state, group)) && maySeeSchedule(context, group))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .map((group) => onCallRow(context, group));
   },
   format: (rows, _, dateOf) => listed('on call', rows, (row) => formatOnCall(row, dateOf)),
 });
 
-function formatShift({ nick, from, to }: Pick<ShiftRow, 'nick' | 'from' | 'to'>, dateOf: DateOf): string {
+function formatShiftRow({ nick, from, to }: Pick<ShiftRow, 'nick' | 'from' | 'to'>, dateOf: DateOf): string {
   return `${dateOf(from, true)}${to ? ` to ${dateOf(to, true)}` : ' and later'}: ${nick}`;
 }
 
@@ -121,14 +143,14 @@ export const shiftList = query('shifts', {
     return lookAt(context, found.schedule)
       .shifts.filter(({ to }, at) => to !== undefined || at === 0)
       .map(({ person, from, to }) => ({
-        nick: named(context.state, person).nick,
+        nick: named(context, person).nick,
         from: iso(from),
         to: to === undefined ? undefined : iso(to),
       }));
   },
   format: (rows, { group }, dateOf) =>
     listed(`shifts of ${group}`, rows, ({ nick, from, to }) =>
-      formatShift({ nick, from: toDate(from).getTime(), to: to ? toDate(to).getTime() : undefined }, dateOf),
+      formatShiftRow({ nick, from: toDate(from).getTime(), to: to ? toDate(to).getTime() : undefined }, dateOf),
     ),
 });
 
@@ -143,7 +165,7 @@ export const preview = query('preview-schedule', {
     const proposed = proposedSchedule({ ...context, time }, fields, planHandovers);
     if ('code' in proposed) return messageOf(proposed);
     const { shifts } = lookAt(context, proposed.schedule);
-    return shifts.slice(0, Math.max(MIN_PREVIEWED, fields.nicks.length + 1)).map((one) => rowOf(state, one));
+    return shifts.slice(0, Math.max(MIN_PREVIEWED, fields.nicks.length + 1)).map((one) => rowOf(context, one));
   },
-  format: (rows, _, dateOf) => listed('the next shifts', rows, (row) => formatShift(row, dateOf)),
+  format: (rows, _, dateOf) => listed('the next shifts', rows, (row) => formatShiftRow(row, dateOf)),
 });

@@ -4,7 +4,7 @@
  */
 
 import { countScan } from '../../../lib/steps';
-import { hasAccess, isLockedOut } from '../../rules/visibility';
+import { isLockedOut } from '../../rules/visibility';
 import type { Override, Schedule } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { DAY_MS } from '../../values/limits';
@@ -21,13 +21,9 @@ export interface Shift {
 /** Tells whether the person with this numeric ID can take a shift. */
 export type Availability = (person: number) => boolean;
 
-/** An invitee counts as available, so that a schedule can be made before everybody has joined. */
+/** Somebody who has not joined yet, is suspended or has no credential could not answer a page, and so takes no shift. */
 export function availabilityIn(state: ChatState): Availability {
-  return (number) => {
-    const person = state.personNumbered(number);
-    if (!person) return false;
-    return person.state === 'invited' || (hasAccess(state, person.key) && !isLockedOut(state, number));
-  };
+  return (number) => state.personNumbered(number)?.state === 'active' && !isLockedOut(state, number);
 }
 
 /** Returns a list that begins at this place, and continues in a circle. */

@@ -426,7 +426,7 @@ export const urgent = feature({
   tables: [UrgentMessages, UrgentAllowances, UrgentOptOuts],
   access: { guests: ['acknowledge', 'allow-urgent', 'urgent-messages', 'urgent-setting'], webhooks: ['called'] },
   timedWork: {
-    order: 5,
+    order: 6,
     isDue: (state, { time }) => dueMessages(state, time).length > 0,
     run: takeSteps,
   },

@@ -50,7 +50,7 @@ export const withoutAt = (name: string) => name.replace(/^@/, '');
 export const mayBeMember = (person: Person) => person.role !== 'anonymous' && !isBot(person);
 export const mayBeManager = ({ role }: Person) => role === 'admin' || role === 'member' || role === 'bot';
 
-export function findGroup(state: ChatState, name: string): UserGroup | Refusal {
+function findGroup(state: ChatState, name: string): UserGroup | Refusal {
   return groupNamed(state, withoutAt(name)) ?? refuse('no-such-group', withoutAt(name));
 }
 

@@ -143,5 +143,5 @@ export const away = feature({
   commands: [setAway],
   queries: [people, whois, directory, findProfiles],
   access: { guests: ['away', 'people', 'whois', 'directory', 'find-profiles'] },
-  timedWork: { order: 3, isDue: (state, now) => withEndedStatus(state, now).length > 0, run: endStatuses },
+  timedWork: { order: 4, isDue: (state, now) => withEndedStatus(state, now).length > 0, run: endStatuses },
 });

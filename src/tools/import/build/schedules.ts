@@ -22,11 +22,18 @@ export function addSchedule(
   if (plan.handovers.length === 0)
     throw badInput(`the group ${shown(group.name)}`, `this machine knows no time zone ${shown(timing.timeZone)}`);
   const people = [...new Set(numbersOf(names))];
-  const [holder] = [...numbersOf(present ? [present] : []), ...people];
+  const numberOf = (name: string | undefined) => numbersOf(name ? [name] : [])[0];
   const overrides = written.flatMap(({ nick, from, to, by }) =>
-    numbersOf([nick]).map((person) => ({ id: state.newNumber(), person, from, to, by: by === nick ? person : 0 })),
+    numbersOf([nick]).map((person) => ({ id: state.newNumber(), person, from, to, by: numberOf(by) ?? 0 })),
   );
-  const rotation = { group: group.number, people, holder: holder ?? 0, since: state.time, ...plan, overrides };
+  const rotation = {
+    group: group.number,
+    people,
+    holder: numberOf(present) ?? people[0] ?? 0,
+    since: state.time,
+    ...plan,
+    overrides,
+  };
   let schedule: Schedule = { ...rotation, notified: [], skipped: [], dueAt: 0 };
   for (;;) {
     const now = presentStateOf(state, schedule, state.time);
