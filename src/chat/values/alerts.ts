@@ -97,6 +97,20 @@ export const ALERT_REPORT = {
 };
 export type AlertReport = ValuesOf<typeof ALERT_REPORT>;
 
+/**
+ * The prefixes of a `cardKey` that mark a report as one that pages at any severity, unless its webhook has a chosen
+ * threshold (ADR 106). `once` also says that its sender does not repeat alerts. Servers of 0.5.0 take them as part of the key.
+ */
+export const PAGING_MARKS = { repeatedly: 'page:', once: 'page-once:' } as const;
+
+export function alwaysPages({ cardKey = '' }: Pick<AlertReport, 'cardKey'>): boolean {
+  return Object.values(PAGING_MARKS).some((mark) => cardKey.startsWith(mark));
+}
+
+export function isSentOnce({ cardKey = '' }: Pick<AlertReport, 'cardKey'>): boolean {
+  return cardKey.startsWith(PAGING_MARKS.once);
+}
+
 const ListedAlert = nested({ label: text, isFiring: flag });
 export type ListedAlert = Of<typeof ListedAlert>;
 

@@ -1,6 +1,13 @@
 /** Helpers for building valid alert reports, shared by the converters for Alertmanager and PagerDuty (ADR 84). Pure. */
 
-import { MAX_ALERT_KEY_UNITS, MAX_ALERT_LABEL_UNITS, type Severity } from '../../chat/values/alerts';
+import {
+  type AlertEvent,
+  type AlertReport,
+  MAX_ALERT_KEY_UNITS,
+  MAX_ALERT_LABEL_UNITS,
+  PAGING_MARKS,
+  type Severity,
+} from '../../chat/values/alerts';
 import {
   type Card,
   MAX_CARD_BUTTONS,
@@ -39,6 +46,14 @@ export function hashOf(value: unknown): string {
 /** The sender's key, or its hash if it is too long or not printable ASCII. */
 export function alertKeyOf(key: string): string {
   return key.length <= MAX_ALERT_KEY_UNITS && /^[ -~]+$/.test(key) ? key : hashOf(key);
+}
+
+/**
+ * Builds the report of one alert that pages at any severity, unless its webhook has a chosen threshold.
+ * @param sent whether its monitor reports an outage once, or repeats it while it lasts
+ */
+export function pagingReport(alert: AlertEvent, card: Card | undefined, sent: keyof typeof PAGING_MARKS): AlertReport {
+  return { alerts: [alert], card, cardKey: PAGING_MARKS[sent] + hashOf(alert.key), urgent: false };
 }
 
 /** A value as one line that fits an alert's label or title. */

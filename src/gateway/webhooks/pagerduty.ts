@@ -5,7 +5,7 @@ import type { Card } from '../../chat/values/cards';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { lines } from '../../client/text/slack/text-layout';
 import { fail } from '../http/error';
-import { alertCard, alertKeyOf, lineOf, severityOf } from './alerts';
+import { alertCard, alertKeyOf, lineOf, pagingReport, severityOf } from './alerts';
 import { outline } from './formats';
 
 const STATES = new Map<unknown, AlertEvent['state']>([
@@ -33,7 +33,14 @@ export function readEvent(event: Fields, newKey: string, textBytes: number): { r
   // Do not use the event's `timestamp` as `startsAt`. Senders set a new one on each repetition, which would count as a new outage.
   const alert = { key: alertKeyOf(key), state, severity: severityOf(payload.severity), label: '' };
   const card = summary ? cardOf(summary, event, textBytes) : undefined;
-  return { report: { alerts: [alert], card, urgent: false }, dedupKey: key };
+  return { report: pagingReport(alert, card, isFromAlertmanager(event) ? 'repeatedly' : 'once'), dedupKey: key };
+}
+
+/** Recognizes Alertmanager and Grafana, which repeat their alerts, by any of their defaults that a template has not replaced. */
+function isFromAlertmanager({ client, payload }: Fields): boolean {
+  const { summary, custom_details: details } = fieldsOf(payload);
+  const isNamed = /alertmanager|grafana/i.test(stringOf(client));
+  return isNamed || STATE_PREFIX.test(stringOf(summary)) || 'num_firing' in fieldsOf(details);
 }
 
 function cardOf(summary: string, event: Fields, textBytes: number): Card {
