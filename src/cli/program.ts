@@ -1,7 +1,7 @@
 /** The command line: all commands with their options and help. */
 
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
-import { SEVERITIES } from '../chat/values/alerts';
+import { SEVERITIES, THRESHOLDS } from '../chat/values/alerts';
 import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/values/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
@@ -234,7 +234,7 @@ function botCommands(program: Command): void {
     const set = add('set <username>', 'change and show the settings for its alerts')
       .option('--group <group>', 'the group that its alerts page')
       .option('--no-group', 'let its alerts page nobody')
-      .addOption(new Option('--severity <severity>', 'the lowest that pages (at first: critical)').choices(SEVERITIES))
+      .addOption(new Option('--severity <severity>', 'the lowest that pages (at first: default)').choices(THRESHOLDS))
       .option(
         '--expiry <length>',
         'an acknowledged alert pages again if it is reported after this long (at first: 4h)',

@@ -47,6 +47,12 @@ export function summaryOfAlerts(rows: readonly OpenAlert[]): Readonly<{ color: C
   return worst && { color: colorOfAlert({ ...worst, state: 'firing' }), text: `${rows.length} firing` };
 }
 
+/** Says that a firing card without an owner pages nobody, and why if its message has the reason; '' if it pages. */
+export function noPageText({ whyNoPage }: AlertStatus, row: OpenAlert | undefined): string {
+  if (row?.calling) return '';
+  return whyNoPage ? `paged nobody: ${whyNoPage}` : row ? 'pages nobody' : '';
+}
+
 export function isFiring({ alert }: DisplayedMessage): boolean {
   return alert?.state === 'firing';
 }

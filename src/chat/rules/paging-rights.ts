@@ -14,7 +14,7 @@ import { presentAndFutureMembers } from '../state/schedules';
 import type { ChatState } from '../state/state';
 import { groupNumbered, type UserGroup } from '../state/user-groups';
 import { type Actor, asPerson } from '../values/actor';
-import { isAtLeast, type Severity } from '../values/alerts';
+import { reachesThreshold, type Severity, severityOfThreshold, type Threshold } from '../values/alerts';
 import { VERSION_0_6 } from '../values/cluster';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import { type Refusal, refuse } from '../values/refusals';
@@ -69,10 +69,23 @@ export function trustIfOwnerMay(state: ChatState, author: number): boolean {
   return state.table(OwnBudgets).has(key);
 }
 
-/** Returns the group that an alert of this author and severity pages, if any. */
-export function groupToPage(state: ChatState, author: number, severity: Severity): UserGroup | undefined {
+/** Returns which alerts of an author page its group; undefined if it has no group. */
+export function thresholdOf(state: ChatState, author: number): Threshold | undefined {
   const rule = state.table(AlertGroups).get(String(author));
-  return rule && isAtLeast(severity, rule.severity) ? groupNumbered(state, rule.group) : undefined;
+  return rule && (state.table(PagingSettings).of(String(author)).hasDefaultThreshold ? 'default' : rule.severity);
+}
+
+export function storeAlertGroup(state: ChatState, author: number, group: number, threshold: Threshold): void {
+  const hasDefaultThreshold = threshold === 'default';
+  state.table(AlertGroups).put({ author, group, severity: severityOfThreshold(threshold) });
+  if (hasDefaultThreshold !== (thresholdOf(state, author) === 'default'))
+    state.table(PagingSettings).merge({ author, hasDefaultThreshold });
+}
+
+/** Returns the group that an alert of this author and severity pages, if any. */
+export function groupToPage(state: ChatState, author: number, severity: Severity, alwaysPages = false) {
+  const threshold = thresholdOf(state, author);
+  return threshold && reachesThreshold(threshold, severity, alwaysPages) ? alertGroupOf(state, author) : undefined;
 }
 
 export function senderName(state: ChatState, author: number): string {

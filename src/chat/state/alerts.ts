@@ -17,7 +17,7 @@ import { Card, maxCardBytes } from '../values/cards';
 import { VERSION_0_5 } from '../values/cluster';
 import { DAY_MS, HOUR_MS } from '../values/limits';
 import { PageRecipients } from '../values/urgency';
-import { PagingCards, TrackedAlerts } from './paging';
+import { PagingCards, TextChanges, TrackedAlerts } from './paging';
 import { maxRoomKeyUnits } from './rooms';
 import { messageKey, table } from './table';
 
@@ -135,7 +135,10 @@ export const AlertCards = table('alertCards', {
   expiresAt: ({ resolvedAt }) => (resolvedAt === undefined ? undefined : resolvedAt + FLAPPING_MS),
   sweepDelayMs: () => HOUR_MS,
   message: (row) => row,
-  onDelete: ({ author, room, cardKey }, state) => state.table(PagingCards).delete(alertKey(author, room, cardKey)),
+  onDelete: ({ author, room, cardKey }, state) => {
+    state.table(PagingCards).delete(alertKey(author, room, cardKey));
+    state.table(TextChanges).delete(alertKey(author, room, cardKey));
+  },
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
   since: VERSION_0_5,
 });

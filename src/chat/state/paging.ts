@@ -39,11 +39,15 @@ const TrackedAlert = record({
   /** The index of its card's message. */
   index: count,
   severity: Severity,
+  /** Whether it pages at any severity under the default threshold. */
+  alwaysPages: flag,
   /** False while an alert that has ended is kept in case it returns. */
   isFiring: flag,
   /** The log position and the time at which the alert last became news: it began, worsened, or lost its owner. */
   raised: record({ revision: count, at: count }),
   owner: optional(Owner),
+  /** Set if a report since its acknowledgement may have been a new outage. The acknowledgement then ends at `dueAt`. */
+  mayBeNew: optional(flag),
   /** When an ended alert is forgotten, a snooze ends, or the owner of an acknowledged alert is reminded. */
   dueAt: optional(count),
 });
@@ -62,6 +66,7 @@ export const TrackedAlerts = table('trackedAlerts', {
     owner: ({ owner, author, room }) => owner && `${owner.person} ${author} ${room}`,
     dueAt: ({ dueAt }) => dueAt,
     unowned: (row) => (row.isFiring && !row.owner ? severityKey(row, row.severity) : undefined),
+    alwaysPaging: (row) => (row.isFiring && !row.owner && row.alwaysPages ? severityKey(row, row.severity) : undefined),
     owned: (row) => row.owner && severityKey(row, row.owner.severity),
     answered: ({ key, isFiring, owner }) => (resolvesItself(key) && isFiring && owner ? 1 : undefined),
   },
@@ -82,6 +87,8 @@ const PagingCard = record({
   /** How many firing alerts at or above the threshold have no owner, and the highest severity among them. */
   unowned: count,
   severity: Severity,
+  /** Whether one of them pages the webhook's group, and not only the people who are mentioned. */
+  pagesGroup: flag,
   /** When the first of these alerts was raised. */
   waitingSince: count,
   /** Whether these alerts are more of what somebody has already acknowledged. */
@@ -111,6 +118,30 @@ export const PagingCards = table('pagingCards', {
     author: ({ author }) => author,
     unowned: (row) => (row.unowned > 0 ? escalationKey(row) : undefined),
   },
+  bounds: (limits) => ({ rows: MAX_CARDS, room: maxRoomKeyUnits(limits) }),
+  message: (row) => row,
+  deleteOn: { personErased: ['author'], personForgotten: ['author'] },
+  since: VERSION_0_6,
+});
+
+/** How much of a card's replaced text its thread quotes, in UTF-16 units. */
+export const MAX_REPLACED_UNITS = 1024;
+
+/** A card whose text has changed in a repeated report (ADR 106). These times are on the log's monotonic clock. */
+export const TextChanges = table('alertTextChanges', {
+  row: record({
+    author: count,
+    room: text,
+    cardKey: textTo(MAX_ALERT_KEY_UNITS),
+    index: count,
+    /** When the card has its whole allowance of edits again. */
+    busyUntil: count,
+    /** While a change waits: when it is shown, and the text that the card's message has until then. */
+    dueAt: optional(count),
+    replaced: textTo(MAX_REPLACED_UNITS),
+  }),
+  key: ({ author, room, cardKey }) => alertKey(author, room, cardKey),
+  indexes: { author: ({ author }) => author, waiting: ({ dueAt }) => (dueAt === undefined ? undefined : 1) },
   bounds: (limits) => ({ rows: MAX_CARDS, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
@@ -150,6 +181,8 @@ export const AlertEscalations = table('alertEscalations', {
 export const PagingSettings = table('pagingSettings', {
   row: record({
     author: count,
+    /** Whether nobody has chosen its threshold. Its row of `AlertGroups` then has the severity `error`. */
+    hasDefaultThreshold: flag,
     /** How long an acknowledgement lasts at least. */
     expiryMinutes: count,
     /** The maintenance window: who has last set it, its start and its end. */
@@ -161,7 +194,7 @@ export const PagingSettings = table('pagingSettings', {
     room: text,
   }),
   key: ({ author }) => String(author),
-  defaults: { author: 0, expiryMinutes: DEFAULT_EXPIRY_MINUTES, snooze: undefined, room: '' },
+  defaults: { author: 0, hasDefaultThreshold: false, expiryMinutes: DEFAULT_EXPIRY_MINUTES, snooze: undefined, room: '' },
   indexes: { author: ({ author }) => author, snoozed: ({ snooze }) => snooze && 1 },
   bounds: (limits) => ({ rows: limits.people, room: maxRoomKeyUnits(limits) }),
   deleteOn: { personRemoved: ['author'], personForgotten: ['author'] },

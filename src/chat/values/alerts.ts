@@ -20,7 +20,7 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { CARD_SIGNS, Card, type CardColor, Cards, textOfCards } from './cards';
-import { DAY_MS } from './limits';
+import { DAY_MS, MINUTE_MS } from './limits';
 import { clipped } from './text';
 
 /** The severities of PagerDuty's Events API, the lowest first. */
@@ -30,6 +30,28 @@ export type Severity = Of<typeof Severity>;
 
 export function isAtLeast(severity: Severity, threshold: Severity): boolean {
   return SEVERITIES.indexOf(severity) >= SEVERITIES.indexOf(threshold);
+}
+
+/**
+ * Which alerts of a webhook page: those from a severity on, or by `default` those from `error` on and those whose report
+ * `alwaysPages`. Servers of 0.5.0 cannot decode `default`.
+ */
+export const THRESHOLDS = [...SEVERITIES, 'default'] as const;
+export const Threshold = oneOf(THRESHOLDS);
+export type Threshold = Of<typeof Threshold>;
+
+/** The lowest severity at which every alert pages. */
+export function severityOfThreshold(threshold: Threshold): Severity {
+  return threshold === 'default' ? 'error' : threshold;
+}
+
+export function reachesThreshold(threshold: Threshold, severity: Severity, isAlwaysPaging: boolean): boolean {
+  return (threshold === 'default' && isAlwaysPaging) || isAtLeast(severity, severityOfThreshold(threshold));
+}
+
+/** Formats a threshold to follow "pages" or "pages @oncall". */
+export function formatThreshold(threshold: Threshold): string {
+  return threshold === 'default' ? 'from error on, and always for the Events API and Uptime Kuma' : `from ${threshold} on`;
 }
 
 export function highestSeverity(alerts: readonly { readonly severity: Severity }[]): Severity {
@@ -69,6 +91,11 @@ export const MAX_ALERTS_IN_REPORT = 500;
 export const MAX_LISTED_ALERTS = 8;
 /** An open alert that was not reported for this long is shown as stale. Alertmanager repeats every four hours by default. */
 export const STALE_MS = DAY_MS;
+/**
+ * An alert that returns within this time keeps its owner, or its place in the escalation. After a longer silence, the report
+ * of a sender that does not repeat is a new outage.
+ */
+export const RETURN_MS = 30 * MINUTE_MS;
 
 export interface AlertEvent extends ValuesOf<typeof EVENT_FIELDS> {}
 const EVENT_FIELDS = {
@@ -135,6 +162,8 @@ const STATUS_FIELDS = {
   listed: optional(listOf(ListedAlert, MAX_LISTED_ALERTS)),
   /** The log position at which the card got this state. An acknowledgement names it, to cover only what was shown. */
   revision: optional(count),
+  /** Why the card has paged nobody, if it fired without paging when it last changed. */
+  whyNoPage: optional(text),
 };
 export const AlertStatus: Schema<AlertStatus> = nested(STATUS_FIELDS);
 

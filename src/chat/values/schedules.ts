@@ -54,6 +54,8 @@ export const OPEN_ALERT_ROW = {
   firing: count,
   /** A card that is `unowned` pages, or is about to. One that is `quiet` pages nobody, and can only be resolved. */
   state: oneOf(['unowned', 'acknowledged', 'snoozed', 'quiet']),
+  /** Why a card that is `quiet` pages nobody. */
+  whyNoPage: optional(text),
   /** Who has acknowledged or snoozed it, and when the snooze ends. */
   owner: optional(nested(WHO)),
   until: optional(count),

@@ -4,7 +4,7 @@
  */
 
 import { count, flag, listOf, type Of, optional, record, text, textTo, type ValuesOf } from '../../lib/schema';
-import { MAX_ALERT_KEY_UNITS, Severity } from './alerts';
+import { MAX_ALERT_KEY_UNITS, Severity, Threshold } from './alerts';
 import { ChannelName, PUSH_KEYS } from './outbox';
 
 const StandbyMethod = record({ id: count, channel: ChannelName, address: text, keys: optional(record(PUSH_KEYS)) });
@@ -26,14 +26,17 @@ const StandbyWebhook = record({
   nick: text,
   /** The lookup IDs of its secrets, from which nobody can make a secret or a login. */
   secretIds: listOf(text),
-  threshold: Severity,
+  threshold: Threshold,
   /** The end of its maintenance window; 0 for none. */
   snoozedUntil: count,
   levels: listOf(StandbyLevel),
   /** False if its pages go to admins who are not in its private room. */
   mayShowTitles: flag,
-  /** Its acknowledged or snoozed alerts. Such an alert pages again only above `severity`, or after the time `until`. */
-  owned: listOf(record({ key: text, severity: Severity, until: count })),
+  /**
+   * Its acknowledged or snoozed alerts. Such an alert pages again only above `severity`, or after the time `until`.
+   * `reportedAt` is the last report of an acknowledged alert that always pages, after which a new outage may come.
+   */
+  owned: listOf(record({ key: text, severity: Severity, until: count, reportedAt: optional(count) })),
 });
 export type StandbyWebhook = Of<typeof StandbyWebhook>;
 

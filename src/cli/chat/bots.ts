@@ -1,6 +1,6 @@
 /** Commands that manage bots and webhooks. A new token or URL goes to standard output without other text. */
 import { queryOf } from '../../chat/api/queries';
-import type { Severity } from '../../chat/values/alerts';
+import type { Threshold } from '../../chat/values/alerts';
 import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
 import { parseMinutes, testAlertConfirmation } from '../../client/commands/on-call';
@@ -24,7 +24,7 @@ type BotFlags = SessionFlags & { readonly room?: string; readonly slack?: boolea
 /** A value is `false` if --no-group or --no-heartbeat is given. */
 interface AlertFlags extends SessionFlags {
   readonly group?: string | false;
-  readonly severity?: Severity;
+  readonly severity?: Threshold;
   readonly heartbeat?: string | false;
   readonly expiry?: string;
 }
@@ -106,16 +106,21 @@ export function setAlerts(nick: string, flags: AlertFlags): Promise<void> {
   const minutes = flags.expiry === undefined ? undefined : minutesOf(flags.expiry, MIN_EXPIRY_MINUTES);
   return asMember(targetOf(flags), flags, 'command', async ({ session, done, query, inTime }) => {
     const [before] = (await query('alert-settings', { nick })).rows;
-    const { group = before?.group ?? false, severity = before?.severity ?? 'critical' } = flags;
+    const { group = before?.group ?? false } = flags;
+    // This query may fail without failing the command, because servers refuse it until all of them are upgraded.
+    const coverageNow = async () => {
+      const answer = await inTime(session.sendQuery(queryOf('coverage', { nick })));
+      return answer.type === 'answer' && answer.what === 'coverage' && answer.rows.length > 0 ? answer : undefined;
+    };
+    const kept = group && before?.group ? ((await coverageNow())?.rows[0]?.severity ?? before.severity) : undefined;
+    const severity = flags.severity ?? kept ?? (group ? 'default' : 'critical');
     if (flags.severity && group === false) throw usageError('--severity needs --group');
     if ((flags.group ?? flags.severity) !== undefined)
       await done(session.post({ type: 'set-alert-group', nick, group: group === false ? undefined : group, severity }));
     if (seconds !== undefined) await done(session.post({ type: 'set-heartbeat', nick, seconds }));
     if (minutes !== undefined) await done(session.post({ type: 'set-alert-expiry', nick, minutes }));
     const settings = await query('alert-settings', { nick });
-    // This query may fail without failing the command, because servers refuse it until all of them are upgraded.
-    const answer = await inTime(session.sendQuery(queryOf('coverage', { nick })));
-    const coverage = answer.type === 'answer' && answer.rows.length > 0 ? answer : undefined;
+    const coverage = await coverageNow();
     const lines = [`${nick}: ${answerLines(settings).join('; ')}`, ...(coverage ? answerLines(coverage) : [])];
     printResult(flags, { nick, ...settings.rows[0], coverage: coverage?.rows[0] }, lines.join('\n'));
   });

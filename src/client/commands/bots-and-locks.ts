@@ -1,5 +1,5 @@
 /** Commands for bots, webhooks and locks. */
-import { SEVERITIES } from '../../chat/values/alerts';
+import { THRESHOLDS } from '../../chat/values/alerts';
 import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES } from '../../chat/values/limits';
 import { flag, text, withDefault } from '../../lib/schema';
 import { parseInterval } from '../text/dates';
@@ -54,12 +54,15 @@ const PAGES =
 
 function setAlertGroup(name: string, nick: string, group: string | undefined, rest: readonly string[]): Action {
   if (!group) return queryRows('alert-settings', { nick });
-  const severity = SEVERITIES.find((one) => one === (rest.join(' ').replace(/^from /, '') || 'critical'));
-  if (!severity) return needs(`${name} NAME pages @GROUP from`, `one of ${SEVERITIES.join(', ')}`);
+  const isOff = /^(nobody|off)$/.test(group);
+  // Turning paging off must work during an upgrade too, when servers refuse the default threshold.
+  const typed = rest.join(' ').replace(/^from /, '') || (isOff ? 'critical' : 'default');
+  const severity = THRESHOLDS.find((one) => one === typed);
+  if (!severity) return needs(`${name} NAME pages @GROUP from`, `one of ${THRESHOLDS.join(', ')}`);
   return post({
     type: 'set-alert-group',
     nick,
-    group: /^(nobody|off)$/.test(group) ? undefined : bareNick(group),
+    group: isOff ? undefined : bareNick(group),
     severity,
   });
 }

@@ -88,6 +88,8 @@ export interface MessageEvent extends RoomRef, MessageMarks, MentionDetails, Ful
   readonly urgent?: boolean;
   /** Set for a reply that the servers wrote, to say how the alert in its `target` has changed. */
   readonly alertChange?: boolean;
+  /** Set if such a reply says something that the card does not, so that a search finds it. */
+  readonly searchable?: boolean;
   /** For an invitation: the room that the recipient is invited to. `text` says the same in readable form. */
   readonly invitation?: string;
   /** The IRCv3 message tags, exactly as the IRC client sent them. */

@@ -10,11 +10,11 @@ import { isSameDay } from './dates';
  * @param ownerName what to call its owner, such as a display name or `you`
  */
 export function formatAlertState(
-  { state, pagesMe, owner, until }: OpenAlertRow,
+  { state, pagesMe, owner, until, whyNoPage }: OpenAlertRow,
   now: number,
   ownerName = owner?.nick,
 ): string {
-  if (state === 'quiet') return 'pages nobody';
+  if (state === 'quiet') return whyNoPage ? `pages nobody: ${whyNoPage}` : 'pages nobody';
   if (state === 'unowned') return pagesMe ? 'paging you' : 'not acknowledged';
   const end = until && (isSameDay(until, now) ? clockOf(until) : dateTimeOf(until));
   return [state, ownerName && `by ${ownerName}`, end && `until ${end}`].filter(Boolean).join(' ');

@@ -71,6 +71,7 @@ const MESSAGE: Describes<events.FoundMessage & InboxLists['later'][number], 'hea
   ...MENTION_DETAILS,
   ...CARD_DETAILS,
   alertChange: optional(flag),
+  searchable: optional(flag),
   urgent: optional(flag),
   urgency: optional(Urgency),
   pinnedBy: optional(text),

@@ -3,7 +3,7 @@
  * monitors have reported and who has answered, and says whom to ring now.
  */
 
-import { type AlertReport, isAtLeast, MAX_ALERTS, OVERFLOW_KEY, type Severity } from '../../chat/values/alerts';
+import { type AlertReport, alwaysPages, isSentOnce, RETURN_MS, reachesThreshold, isAtLeast, MAX_ALERTS, OVERFLOW_KEY, type Severity } from '../../chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import {
   type GapReport,
@@ -19,8 +19,6 @@ import { getOrInsert } from '../../lib/multimap';
 export const REPEAT_MS = 30 * MINUTE_MS;
 /** How long a webhook's new alerts wait after it has rung a person this many times. A quiet hour starts the count again. */
 const WAITS_MS = [0, 0, 0, 5 * MINUTE_MS, 15 * MINUTE_MS, REPEAT_MS];
-/** An alert that returns within this time keeps its acknowledgement, as it does in the chat. */
-const RETURN_MS = 30 * MINUTE_MS;
 /** In place of a webhook's numeric ID, this stands for the outage itself. */
 const OUTAGE = 0;
 
@@ -33,6 +31,8 @@ export interface RefusedAlert {
   /** When it last began or ended, in milliseconds since the epoch, and the severity with which it last began to page. */
   changedAt: number;
   severity: Severity;
+  /** When it was last reported, in milliseconds since the epoch. */
+  reportedAt?: number;
   /** The outage's revision at which it began to page; 0 if it would not have paged. */
   revision: number;
   isAnswered: boolean;
@@ -113,8 +113,8 @@ export class Outage {
   add(webhook: StandbyWebhook, reports: readonly AlertReport[], wallMs: number): readonly RefusedAlert[] {
     const { author, threshold, snoozedUntil } = webhook;
     const known = this.alertsOf(author);
-    const owned = new Map(webhook.owned.filter(({ until }) => wallMs <= until).map((one) => [one.key, one.severity]));
-    return reports.flatMap(({ alerts: events, card }) =>
+    const owned = new Map(webhook.owned.filter(({ until }) => wallMs <= until).map((one) => [one.key, one]));
+    return reports.flatMap(({ alerts: events, card, cardKey }) =>
       events.flatMap(({ key: reported, state, severity, label }) => {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
         if (state === 'acknowledged' || (!fits && state === 'resolved')) return [];
@@ -124,10 +124,14 @@ export class Outage {
         const title = fits ? titleOf(card?.title ?? card?.text ?? '', label) : 'further alerts';
         const isFiring = state === 'firing';
         const isBack = isFiring && !alert.isFiring && isKnown;
-        const isNewOutage = isBack && wallMs - alert.changedAt >= RETURN_MS;
-        const ownedAt = isNewOutage ? undefined : owned.get(reported);
-        const isOwned = ownedAt !== undefined && isAtLeast(ownedAt, severity);
-        const wouldPage = isFiring && isAtLeast(severity, threshold) && wallMs >= snoozedUntil && !isOwned;
+        const owner = owned.get(reported);
+        const isSnoozed = owner !== undefined && owner.reportedAt === undefined;
+        const silentMs = wallMs - (alert.reportedAt ?? owner?.reportedAt ?? wallMs);
+        const isEndLost = isFiring && isSentOnce({ cardKey }) && !isSnoozed && silentMs >= RETURN_MS;
+        const isNewOutage = isEndLost || (isBack && wallMs - alert.changedAt >= RETURN_MS);
+        const isOwned = !isNewOutage && owner !== undefined && isAtLeast(owner.severity, severity);
+        const reaches = reachesThreshold(threshold, severity, alwaysPages({ cardKey }));
+        const wouldPage = isFiring && reaches && wallMs >= snoozedUntil && !isOwned;
         // An alert pages once, however often it is repeated. The one that stands for further alerts cannot tell them apart.
         const isNews =
           alert.revision === 0 ||
@@ -136,9 +140,9 @@ export class Outage {
         if (wouldPage && isNews)
           Object.assign(alert, { revision: ++this.record.revision, severity, isAnswered: false });
         // An alert that has resolved, and returns below the threshold or in a maintenance window, must not resume its page.
-        else if (isNewOutage || (isBack && !alert.isAnswered)) Object.assign(alert, { revision: 0, isAnswered: false });
+        else if (alert.isAnswered ? isNewOutage : isBack) Object.assign(alert, { revision: 0, isAnswered: false });
         if (isFiring !== alert.isFiring || !isKnown) alert.changedAt = Math.round(wallMs);
-        return Object.assign(alert, { title: title || alert.title, isFiring, isStored: false });
+        return Object.assign(alert, { title: title || alert.title, isFiring, reportedAt: wallMs, isStored: false });
       }),
     );
   }

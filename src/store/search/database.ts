@@ -16,7 +16,7 @@ import { inflectedTermsOf } from '../../chat/values/word-forms';
 import { attempt } from '../../lib/attempt';
 import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
-import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
+import { decodeRows, hashOfNick, type Row, storedWords, tokenOfCard } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
@@ -351,6 +351,12 @@ class OpenIndex {
       }
     };
     messages.forEach(remove);
+    // Deleting an alert's card also erases the replies that the servers have written about it.
+    for (const { room, index, position } of messages)
+      for (const part of this.parts.filter((one) => this.endOf(one) > position)) {
+        const tokens = `"${tokenOfCard(index)}" AND "#${this.idOf(room)}"`;
+        this.rows<{ position: number }>(`SELECT position FROM ${matchesIn(part)}`, tokens).forEach(remove);
+      }
     for (const { room, to } of floors) removeUpTo(`"#${this.idOf(room)}"`, 'message_index', to.index);
     for (const { author, through } of authors) removeUpTo(`"=${author}"`, 'position', through);
   }

@@ -3,7 +3,7 @@
 import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/api/event-kinds';
 import { withoutCauses, withoutErased } from '../../chat/api/scrub';
 import { Erasure } from '../../chat/state/erasure';
-import { isAlertChange } from '../../chat/values/alerts';
+import { DELETED_CHANGE, isAlertChange } from '../../chat/values/alerts';
 import { Digest } from '../../chat/values/digest';
 import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/values/events';
 import { fold } from '../../chat/values/names';
@@ -40,9 +40,7 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
       const { kind, position, room, target } = event;
       if (position <= after || position > through) continue;
       if (kind === 'edit') edits.set(`${target} ${room}`, event);
-      // Do not index the replies that report an alert's changes, since they only repeat its title. A search should find
-      // the alert's card, which has the latest state.
-      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !isAlertChange(event))
+      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost' && !repeatsCard(event))
         rows.push(rowOf(event));
     }
   }
@@ -55,12 +53,23 @@ export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: R
   return { rows: rows.sort((a, b) => a.position - b.position), edits: [...edits.values()] };
 }
 
-function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {
+/** Whether a reply only repeats an alert's card. A search should find the card instead, which has the latest state. */
+function repeatsCard(event: ChatEvent): boolean {
+  return isAlertChange(event) && (!event.details?.includes('"searchable":') || event.text === DELETED_CHANGE);
+}
+
+/** The token of the replies that are erased with the card that has this index. */
+export function tokenOfCard(index: number): string {
+  return `!card${index}`;
+}
+
+function rowOf({ kind, position, room, index, author, nick, time, text, details, target = 0 }: ChatEvent): Row {
   const decoded: { readonly file?: { readonly name: string } } = decodeDetails(kind, details) ?? {};
   const file = decoded.file?.name ?? null;
   // Guests may not learn why a bot has stopped, so a search must not match that part of a notice.
   const words = storedWords(kind === 'notice' ? withoutCauses(text) : text, file);
-  return { position, room, index, author, nick: hashOfNick(nick), time, file, words };
+  const card = isAlertChange({ details }) ? `${tokenOfCard(target)} ` : '';
+  return { position, room, index, author, nick: hashOfNick(nick), time, file, words: words + card };
 }
 
 export function hashOfNick(nick: string): number {

@@ -12,7 +12,7 @@ import { mentionText, urgencyText } from '../../client/text/names';
 import type { ThemeName } from '../../config/preferences';
 import { counted } from '../../lib/format';
 import { getOrInsert } from '../../lib/multimap';
-import { alertView, isTextOnly, type OpenAlert, partOf } from '../../ui/cards';
+import { alertView, isTextOnly, noPageText, type OpenAlert, partOf } from '../../ui/cards';
 import type { DisplayedMessage } from '../../ui/room-model';
 import { cellsOf, printableLine, truncate, wrap } from '../state/cells';
 import { CODES, hyperlink } from './links';
@@ -109,11 +109,13 @@ export function alertRows(
   ];
   const free = FOLDED_ROWS.paged - 1 - rest.length;
   const owner = ownerRows(message, sheet, now, isUnfolded ? Number.POSITIVE_INFINITY : Math.max(1, free));
-  const maxDetails = Math.min(Math.max(1, FOLDED_ROWS.alert - 1 - rest.length), Math.max(0, free - owner.length));
+  const why = owner.length === 0 && alert.whyNoPage ? noPageText(alert, row) : '';
+  const quiet = plain(isUnfolded ? why : truncate(printableLine(why), sheet.width), sheet, SGR.dim);
+  const maxDetails = Math.min(Math.max(1, FOLDED_ROWS.alert - 1 - rest.length), Math.max(0, free - owner.length - quiet.length));
   const shown = isUnfolded ? details : details.slice(0, maxDetails);
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
   const bar = ` ${barOf(color, sheet)} `;
-  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...owner];
+  const body = [...rest, ...shown.map((text, at) => text + end(at)), ...owner, ...quiet];
   return [mark + (isLinkBeside ? `${top} ${link}` : top), ...body.map((text) => bar + text)];
 }
 

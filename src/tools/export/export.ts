@@ -15,6 +15,7 @@ import { OwnBudgets } from '../../chat/rules/budgets';
 import { allowsUrgent, UrgentMessages } from '../../chat/rules/escalations';
 import { EmailAddresses, emailOf, Identities } from '../../chat/rules/identity-state';
 import { pagingRoomsOf, trustedGroupOf } from '../../chat/rules/paging-rights';
+import { thresholdOf } from '../../chat/rules/paging-rights';
 import { AlertGroups } from '../../chat/state/alerts';
 import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
 import { PagingSettings } from '../../chat/state/paging';
@@ -107,6 +108,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             text,
             ...content,
             ...('alertChange' in details && { alertChange: true }),
+            ...('searchable' in details && { searchable: true }),
             ...('bot' in details && details.bot === true && { bot: true }),
             ...('urgent' in details && details.urgent === true && { urgent: true }),
             ...(file && { file: { id: file.id, name: attached.name, width: attached.width, height: attached.height } }),
@@ -216,7 +218,7 @@ function alertSettingsOf(chat: ChatMachine, { key, number }: Person) {
   const group = rule && groupNumbered(chat, rule.group);
   const { expiryMinutes } = chat.table(PagingSettings).of(String(number));
   return {
-    ...(group && { alertGroup: { name: group.name, severity: rule.severity } }),
+    ...(group && { alertGroup: { name: group.name, severity: thresholdOf(chat, number) ?? rule.severity } }),
     // Without this field, an import would decide whether to trust the webhook, as the upgrade from 0.5.0 does.
     ...(group && chat.isEnabled(VERSION_0_6) && { ownBudget: chat.table(OwnBudgets).has(key) }),
     ...(expiryMinutes !== DEFAULT_EXPIRY_MINUTES && { alertExpiryMinutes: expiryMinutes }),

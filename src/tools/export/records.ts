@@ -15,7 +15,7 @@ import {
 import { DELETERS, INVITERS } from '../../chat/state/permissions';
 import { ROOM_OPTIONS } from '../../chat/state/rooms';
 import { MAX_ISSUER_UNITS } from '../../chat/values/access-rules';
-import { SEVERITIES } from '../../chat/values/alerts';
+import { THRESHOLDS } from '../../chat/values/alerts';
 import { CODE_HASH } from '../../chat/values/ids';
 import {
   MAX_FALLBACK_MINUTES,
@@ -161,7 +161,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     allowance: z.union([z.number().int().nonnegative(), z.literal('default')]).optional(),
     ownBudget: z.boolean().optional(),
     allowUrgent: z.boolean().optional(),
-    alertGroup: z.strictObject({ name, severity: z.enum(SEVERITIES) }).optional(),
+    alertGroup: z.strictObject({ name, severity: z.enum(THRESHOLDS) }).optional(),
     alertExpiryMinutes: count.min(MIN_EXPIRY_MINUTES).max(MAX_SNOOZE_MINUTES).optional(),
     heartbeatSeconds: count.min(MIN_HEARTBEAT_SECONDS).max(MAX_HEARTBEAT_SECONDS).optional(),
   }),
@@ -215,6 +215,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     cards: detail('cards'),
     alert: detail('alert'),
     alertChange: z.boolean().optional(),
+    searchable: z.boolean().optional(),
   }),
   z.strictObject({
     type: z.literal('chunk'),

@@ -4,7 +4,7 @@
  */
 
 import type { RowOf } from '../../chat/api/queries';
-import type { Severity } from '../../chat/values/alerts';
+import type { Threshold } from '../../chat/values/alerts';
 import { formatDuration } from '../../lib/format';
 import { momentOf } from '../view/day';
 import { useLiveRows } from '../view/use-live-rows';
@@ -13,12 +13,15 @@ import { WebhookPaging } from './coverage';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
-export const THRESHOLDS: Readonly<Record<Severity, string>> = {
+export const THRESHOLDS: Readonly<Record<Threshold, string>> = {
+  default: 'Default',
   critical: 'Critical only',
   error: 'Error or worse',
   warning: 'Warning or worse',
   info: 'All',
 };
+export const DEFAULT_THRESHOLD =
+  'By default, alerts from Uptime Kuma and the Events API always page, and others unless they are warnings or information.';
 /**
  * The heartbeat intervals that the user can choose. The longer ones are a little over an hour, day, week or month, to allow for a slow job.
  */
@@ -43,10 +46,14 @@ export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings
   );
 }
 
-function PagedGroup({ person, settings: { group = '', severity } }: Props) {
+function PagedGroup({ person, settings }: Props) {
   const { requests } = useDialogContext().chat;
+  const { group = '' } = settings;
+  // The settings give the default threshold as a severity. Servers refuse the coverage, and the default, until all are upgraded.
+  const { rows: [coverage] = [], refusal } = useRows('coverage', { nick: person });
+  const severity = coverage?.severity ?? (group || refusal ? settings.severity : 'default');
   const groups = useRows('groups', {}).rows?.map(({ name }) => [`@${name}`, `@${name}`]);
-  const set = (name: string, from: Severity) =>
+  const set = (name: string, from: Threshold) =>
     requests.post({ type: 'set-alert-group', nick: person, group: name || undefined, severity: from });
   return (
     <Group title="Urgent alerts" hint="Such an alert pages the group until it is acknowledged, snoozed or resolved.">
@@ -57,7 +64,7 @@ function PagedGroup({ person, settings: { group = '', severity } }: Props) {
         options={Object.fromEntries([['', 'None'], ...(groups ?? [])])}
         set={(next) => set(next, severity)}
       />
-      {group && <Select title="Severity" value={severity} options={THRESHOLDS} set={(next) => set(group, next)} />}
+      {group && <Select title="Severity" detail={severity === 'default' ? DEFAULT_THRESHOLD : ''} value={severity} options={THRESHOLDS} set={(next) => set(group, next)} />}
     </Group>
   );
 }

@@ -6,7 +6,7 @@
 import type { RenderableProps } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/api/queries';
-import { type Severity, TEST_KEY } from '../../chat/values/alerts';
+import { type Threshold, TEST_KEY } from '../../chat/values/alerts';
 import { formatLevel } from '../../chat/values/coverage';
 import { fold, formatRooms } from '../../chat/values/names';
 import { CHANNELS } from '../../chat/values/outbox';
@@ -17,7 +17,7 @@ import { sentence } from '../core/notice-text';
 import { load, save } from '../core/storage';
 import { formatHandover } from '../view/shift-times';
 import { useLiveRows } from '../view/use-live-rows';
-import { THRESHOLDS } from './alert-settings';
+import { DEFAULT_THRESHOLD, THRESHOLDS } from './alert-settings';
 import { BotEntry } from './bots';
 import { MailAddress, useChannels } from './channels';
 import { Field, Form, Select } from './controls';
@@ -179,7 +179,7 @@ function Webhooks({ group, webhooks }: { group: string; webhooks: readonly Webho
       type: 'set-alert-group',
       nick,
       group,
-      severity: value('severity') as Severity,
+      severity: value('severity') as Threshold,
     });
     // The new URL is shown in any case, because it cannot be shown later.
     if (paging.type === 'error')
@@ -195,7 +195,7 @@ function Webhooks({ group, webhooks }: { group: string; webhooks: readonly Webho
           ))}
         </Group>
       )}
-      <Group hint="Less severe alerts are shown, and page nobody. An alert without a severity counts as an error.">
+      <Group hint={`${DEFAULT_THRESHOLD} An alert without a severity counts as an error.`}>
         <Form label="Create the webhook" look="primary" action={create}>
           <Field label="Name" name="nick" required defaultValue={webhooks.length === 0 ? 'monitor' : ''} />
           <label class="field">

@@ -14,7 +14,7 @@ import { blocksOf, plainOf } from '../../client/text/markdown';
 import { pagingText } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { counted } from '../../lib/format';
-import { alertView, isTextOnly, type OpenAlert, partOf } from '../../ui/cards';
+import { alertView, isTextOnly, noPageText, type OpenAlert, partOf } from '../../ui/cards';
 import type { DisplayedMessage, PastEntry } from '../../ui/room-model';
 import type { Chat } from '../core/chat';
 import type { Choice } from '../core/choice';
@@ -167,7 +167,7 @@ function AlertCard(props: Props & { card: Card; alert: AlertStatus; toggle: (() 
         <div class="actions">
           {posted && phase === 'unanswered' && <AcknowledgeButton chat={chat} message={posted} />}
           <p class="owner">
-            <bdi>{sanitizeLine(owner || (openAlert?.calling === false ? 'pages nobody' : ''))}</bdi>
+            <bdi>{sanitizeLine(owner || noPageText(alert, openAlert))}</bdi>
           </p>
           {isFolded && mainLink && <Link {...mainLink} />}
           {posted?.urgency?.revision && !isFolded && phase !== 'resolved' && (

@@ -23,6 +23,8 @@ import {
   SEVERITIES,
   Severity,
   STALE_MS,
+  severityOfThreshold,
+  Threshold,
   titleOfCard,
 } from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
@@ -41,6 +43,7 @@ import { byImportance, updateCard } from './card-messages';
 import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
+import { dueTextChanges } from './text-changes';
 import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
 
 // ---- Reporting and resolving --------------------------------------------------------------------------------------
@@ -86,10 +89,11 @@ function ownBot({ state, actor }: Pick<Request, 'state' | 'actor'>, nick: Person
 
 const setGroup = command(
   'set-alert-group',
-  { nick: nameOrId, group: optional(Name), severity: withDefault(Severity, 'critical') },
-  (request, { nick, group: written, severity }): Result => {
+  { nick: nameOrId, group: optional(Name), severity: withDefault(Threshold, 'default') },
+  (request, { nick, group: written, severity: threshold }): Result => {
     const { application, state, author } = request;
-    if (state.isEnabled(VERSION_0_6)) return setAlertGroup(request, nick, written, severity);
+    if (state.isEnabled(VERSION_0_6)) return setAlertGroup(request, nick, written, threshold);
+    const severity = severityOfThreshold(threshold);
     const bot = ownBot(request, nick);
     if ('code' in bot) return bot;
     const name = written?.replace(/^@/, '');
@@ -103,7 +107,7 @@ const setGroup = command(
     );
   },
 ).publish(
-  'let the alerts of a bot or webhook page a group, from this severity on; without a group they page nobody; for admins and its managers',
+  'let the alerts of a bot or webhook page a group, from this severity on, or by default from error on and always for the Events API and Uptime Kuma; without a group they page nobody; for admins and its managers',
 );
 
 const setHeartbeat = command(
@@ -252,7 +256,7 @@ const cardList = query('alert-cards', {
 
 const settings = query('alert-settings', {
   summary:
-    'whom the alerts of your bot or webhook page, the interval of its heartbeat or 0, and the time of the last one or 0',
+    'whom the alerts of your bot or webhook page, the interval of its heartbeat or 0, and the time of the last one or 0; the default threshold is given as error, and "coverage" tells them apart',
   args: { nick: nameOrId },
   row: { group: optional(text), severity: Severity, seconds: count, lastAt: count, overdue: flag },
   answer: (context, { nick }) => {
@@ -283,14 +287,16 @@ const settings = query('alert-settings', {
 
 // ---- Timed work ---------------------------------------------------------------------------------------------------
 
-function dueSummaries(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
+/** Returns the cards that must now show the changes which they have collected. */
+function dueCards(state: ChatState, now: Now): readonly AlertCard[] {
   const behind = state.table(AlertCards).find('behind', 1);
-  return behind.filter(({ shownAt }) => shownAt + SUMMARY_MS <= monotonicTime).sort((a, b) => a.position - b.position);
+  const summaries = behind.filter(({ shownAt }) => shownAt + SUMMARY_MS <= now.monotonicTime);
+  return [...new Set([...summaries, ...dueTextChanges(state, now)])].sort((a, b) => a.position - b.position);
 }
 
 function runTimedWork(application: Application): void {
   lookAtHeartbeats(application);
-  for (const card of dueSummaries(application.state, application)) {
+  for (const card of dueCards(application.state, application)) {
     if (application.work.isSpent) application.cleanUp = 'partial';
     else updateCard(application, card);
   }
@@ -315,7 +321,7 @@ export const alerts = feature({
     order: 6,
     isDue: (state, now) =>
       isLookDue(state, now) ||
-      [dueSummaries, dueEscalations, answeredAlerts, unreachableChanges].some((due) => due(state, now).length > 0),
+      [dueCards, dueEscalations, answeredAlerts, unreachableChanges].some((due) => due(state, now).length > 0),
     run: runTimedWork,
   },
 });

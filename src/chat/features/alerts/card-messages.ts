@@ -27,12 +27,17 @@ import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
 import { isLongerThan, shorten, utf8Length } from '../../values/text';
+import { explainNoPage } from '../on-call/ownership';
+import { takeTextChange } from './text-changes';
 
 /**
  * If a card fires again after being resolved for this long, the reply that announces it is shown in the room as well as
  * in the card's thread, because people have stopped watching the card.
  */
 const FORGOTTEN_MS = 5 * MINUTE_MS;
+/** The maximum number of replies in which one change of a card lists the alerts that the card has no room for. */
+const MAX_LISTS = 256;
+const LIST_HEAD = 'Alerts on this card:';
 const FULL_NOTE = 'More alerts came than can be remembered. Look at the monitor, and then resolve this card by hand.';
 export const SUMMARY_CONTENT = {
   title: 'Further alerts',
@@ -79,6 +84,7 @@ interface Changes {
   readonly card: AlertCard;
   readonly content: Card;
   readonly status: AlertStatus;
+  readonly all: readonly Alert[];
   readonly news: readonly Alert[];
 }
 
@@ -104,6 +110,7 @@ function takeChanges(application: Application, before: AlertCard, by?: string): 
     reports: all.reduce((most, one) => Math.max(most, one.reports), 0),
     listed: all.length > 1 || before.cardKey === SUMMARY ? listOf(all) : undefined,
     revision: state.isEnabled(VERSION_0_6) ? state.position + 1 : undefined,
+    whyNoPage: isOpen && state.isEnabled(VERSION_0_6) ? explainNoPage(state, before) : undefined,
   };
   const resolver = by
     ? ({ via: 'chat', person: state.personNamed(by)?.number } as const)
@@ -111,7 +118,7 @@ function takeChanges(application: Application, before: AlertCard, by?: string): 
   if (!isOpen) addToTimeline(application, before, [{ what: 'resolved', ...resolver }], before.position === 0);
   const resolvedAt = isOpen ? undefined : monotonicTime;
   const card = { ...before, since, shownAt: monotonicTime, resolvedAt, isBehind: false };
-  return { card, content: card.isFull ? { ...card.content, footer: FULL_NOTE } : card.content, status, news };
+  return { card, content: card.isFull ? { ...card.content, footer: FULL_NOTE } : card.content, status, all, news };
 }
 
 function listOf(alerts: readonly Alert[]) {
@@ -159,27 +166,69 @@ export function postCard(application: Application, draft: AlertCard, author: Aut
  */
 export function updateCard(application: Application, before: AlertCard, by?: string): void {
   const { state, monotonicTime } = application;
-  const { card, content, status, news } = takeChanges(application, before, by);
+  const { card, content, status, all, news } = takeChanges(application, before, by);
   state.table(AlertCards).put(card);
-  const room = state.editRoom(card.room);
-  const target = card.index;
-  const sender = state.personNumbered(card.author);
-  const author = withoutCommand(sender?.nick ?? NOTICE_SENDER_NICK, card.author);
   const text = fitted(state, textOfAlert(status, content));
-  application.addEvent(room, author, { kind: 'edit', target, text, cards: [content], alert: status });
+  const edit = { kind: 'edit', target: card.index, text, cards: [content], alert: status } as const;
+  application.addEvent(state.editRoom(card.room), authorOf(state, card), edit);
 
-  const head = titleOfAlert(status, content);
-  const reply = fitted(state, [head, ...(by ? [] : formatListedAlerts(listOf(news), news.length))].join('\n'));
+  const replaced = takeTextChange(application, card);
+  const named = by ? [] : news;
+  const lines = [
+    titleOfAlert(status, content),
+    ...formatListedAlerts(listOf(named), named.length),
+    ...(replaced ? ['Its text has changed. Before, it said:', replaced] : []),
+  ];
   const isBack = status.state === 'firing' && monotonicTime - (before.resolvedAt ?? monotonicTime) >= FORGOTTEN_MS;
-  const threadOnly = !isBack && !isConversation(card.room);
-  application.addEvent(room, author, {
+  // A card that goes on firing forgets its ended alerts after a day, so a search must find those in the reply.
+  const isForgetful = all.length > MAX_LISTED_ALERTS || (status.firing > 0 && named.some((one) => one.state !== 'firing'));
+  const searchable = state.isEnabled(VERSION_0_6) && (Boolean(replaced) || (isForgetful && named.length > 0));
+  reply(application, card, lines.join('\n'), { inRoom: isBack, searchable });
+
+  const arrived = news.filter((one) => one.state === 'firing' || one.reports === 0);
+  // When a card outgrows its list, the alerts that it has listed so far may drop out of it too.
+  const unlisted = all.length - arrived.length <= MAX_LISTED_ALERTS ? all : arrived;
+  const inReply = named.slice(0, MAX_LISTED_ALERTS);
+  listAlerts(application, card, unlisted.filter((one) => !inReply.includes(one)));
+}
+
+/** If a card has more alerts than it can list, names these in its thread, where a search finds them. By default it names all. */
+export function listAlerts(application: Application, card: AlertCard, alerts?: readonly Alert[]): void {
+  const { state } = application;
+  const all = state.table(Alerts).ofMessage(card);
+  if (!state.isEnabled(VERSION_0_6) || all.length <= MAX_LISTED_ALERTS) return;
+  const lists: string[] = [];
+  let freeBytes = 0;
+  for (const { label } of (alerts ?? all.sort(byImportance)).filter((one) => one.label !== '')) {
+    const item = ` ${label};`;
+    if (utf8Length(item) > freeBytes) {
+      lists.push(LIST_HEAD);
+      freeBytes = state.limits.textBytes - LIST_HEAD.length;
+    }
+    lists[lists.length - 1] += item;
+    freeBytes -= utf8Length(item);
+  }
+  for (const list of lists.slice(0, MAX_LISTS))
+    reply(application, card, list.slice(0, -1), { inRoom: false, searchable: true });
+}
+
+function authorOf(state: ChatState, { author }: AlertCard): Author {
+  return withoutCommand(state.personNumbered(author)?.nick ?? NOTICE_SENDER_NICK, author);
+}
+
+/** Posts a reply in a card's thread. Deleting the card erases it. */
+function reply(application: Application, card: AlertCard, text: string, how: { inRoom: boolean; searchable: boolean }): void {
+  const { state } = application;
+  application.addEvent(state.editRoom(card.room), authorOf(state, card), {
     kind: 'message',
-    target,
-    text: reply,
-    threadOnly,
+    target: card.index,
+    text: fitted(state, text),
+    threadOnly: !how.inRoom && !isConversation(card.room),
     alertChange: true,
+    searchable: how.searchable || undefined,
     bot: botDetail(state, card.author),
   });
-  const thread = { root: target, answered: 0, writers: [] };
+  const sender = state.personNumbered(card.author);
+  const thread = { root: card.index, answered: 0, writers: [] };
   if (sender) application.notify(asPerson(sender.key), { seq: 0, part: 0, mentions: [], keyword: [], thread });
 }

@@ -19,6 +19,9 @@ import {
   type AlertEvent,
   type AlertReport,
   alertKey,
+  alwaysPages,
+  isSentOnce,
+  RETURN_MS,
   highestSeverity,
   isAtLeast,
   MAX_ALERT_CARDS,
@@ -37,11 +40,12 @@ import { refuse } from '../../values/refusals';
 import { clipped } from '../../values/text';
 import type { PageRecipients } from '../../values/urgency';
 import { duePage, isAtHourlyLimit, review } from '../on-call/escalation';
-import { hasOwned, onEnded, onFiring, refreshCard } from '../on-call/ownership';
+import { type Outage, onEnded, onFiring, refreshCard, whyNoPage } from '../on-call/ownership';
 import { own, reviewAlerts } from '../on-call/responses';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
-import { isFiring, type Publish, postCard, SUMMARY_CONTENT, type Touched, updateCard } from './card-messages';
+import { type Novelty, noteTextChange, noveltyOf, wordingOf } from './text-changes';
+import { isFiring, listAlerts, type Publish, postCard, SUMMARY_CONTENT, type Touched, updateCard } from './card-messages';
 import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-0.5';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
@@ -52,6 +56,8 @@ const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
  * fires them with their old `startsAt` when it returns.
  */
 const LATE_MS = 10 * MINUTE_MS;
+/** Reports of an alert that follow each other within this time are copies, sent to several hosts or by several Alertmanagers. */
+const COPY_MS = 30_000;
 /** A summary card shows its changes at most this often. */
 export const SUMMARY_MS = 30_000;
 
@@ -72,8 +78,12 @@ function changeBy(event: AlertEvent, known: Alert | undefined, application: Appl
   const wasFiring = known?.state === 'firing';
   const hasJustEnded = monotonicTime < (known?.endedAt ?? 0) + LATE_MS;
   if (newer !== undefined && newer < 0) {
+    if (!application.state.isEnabled(VERSION_0_6)) return 'ignore';
+    // An outage that has lasted beyond the stored start is the stored one, whose `startsAt` has moved. An older one ended before it.
+    const overlaps = state === 'resolved' && (event.endsAt ?? 0) > (known?.startsAt as number);
+    if (overlaps && known?.state !== 'resolved') return wasFiring ? 'end' : 'confirm-end';
     // An earlier start may also come from a second monitor or a corrected clock. Ignoring it for good would lose the page.
-    if (state !== 'firing' || !application.state.isEnabled(VERSION_0_6)) return 'ignore';
+    if (state !== 'firing') return 'ignore';
     if (wasFiring) return isAtLeast(known.severity, severity) ? 'repeat' : 'worsen';
     return hasJustEnded ? 'ignore' : 'begin';
   }
@@ -137,6 +147,7 @@ export function applyReport(
 ): void {
   const reader = new ReportReader(application, author, room, report);
   for (const event of report.alerts) reader.take(event);
+  reader.takeTexts();
   // Charge for the rows, so that in a storm of alerts further reports wait for later rounds, and do not stall the
   // servers.
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
@@ -154,6 +165,8 @@ class ReportReader {
   /** The indexes of the cards on which a repeated report has left an alert without an owner. */
   readonly changedByRepeat = new Set<number>();
   readonly acknowledged = new Set<number>();
+  /** The alerts that the report has repeated, with the labels that it gives them. */
+  private readonly repeated: { readonly key: string; readonly index: number; readonly label: string }[] = [];
   private readonly state: ChatState;
   private freeRows: number;
   private destination: AlertCard | undefined;
@@ -179,7 +192,8 @@ class ReportReader {
     const event = (sent.startsAt ?? 0) > time + HOUR_MS ? { ...sent, startsAt: undefined } : sent;
     const alerts = state.table(Alerts);
     const known = this.known(event);
-    const change = changeBy(event, known, this.application);
+    const outage = this.outageOf(event, known);
+    const change = outage === 'new' ? 'begin' : changeBy(event, known, this.application);
     // Renew the record of a resolved alert whenever its end is repeated, as Alertmanager does while one of its webhook
     // addresses is down. If the record expired, the next repetition would look like a new outage.
     if (
@@ -192,7 +206,7 @@ class ReportReader {
     if (change === 'ignore') return;
     if (known && change === 'acknowledge') return void this.acknowledged.add(known.index);
     if (known && change === 'confirm-end') return alerts.put({ ...known, state: 'resolved', endedAt: monotonicTime });
-    if (known && change === 'repeat') return this.repeat(known, event);
+    if (known && change === 'repeat') return this.repeat(known, event, outage);
     if (!known && this.freeRows <= 0) return this.countWithoutRow(event);
     if (!known) this.freeRows -= 1;
 
@@ -202,9 +216,10 @@ class ReportReader {
     const isSameOutage = known?.state === 'firing' && change !== 'begin';
     const isSame = change === 'worsen' || (isSameOutage && (event.startsAt ?? known.startsAt) === known.startsAt);
     const since = known && isSame ? known.since : Math.min(event.startsAt ?? time, time);
-    const named = cardKey === SUMMARY ? [content?.title, event.label].filter(Boolean).join(': ') : event.label;
-    const label = labelOf(named || (change !== 'begin' && known?.label) || '');
-    const startsAt = event.startsAt ?? known?.startsAt;
+    const label = labelOf(this.nameOn(touched.card, event.label) || (change !== 'begin' && known?.label) || '');
+    // An ended alert keeps the latest start of its outage, so that a late "firing" with any of them is ignored.
+    const starts = [event.startsAt, change === 'end' ? known?.startsAt : undefined].filter((one) => one !== undefined);
+    const startsAt = starts.length > 0 ? Math.max(...starts) : known?.startsAt;
     const row = {
       author: this.author.number,
       room: this.room,
@@ -215,7 +230,8 @@ class ReportReader {
       since,
       isNews: true,
     };
-    const reports = known && isSame ? known.reports : 0;
+    const isMovedBack = change === 'end' && startsAt !== (event.startsAt ?? startsAt);
+    const reports = known && (isSame || isMovedBack) ? known.reports : 0;
     if (change === 'end') {
       const severity = (known ?? event).severity;
       const lastAt = Math.min(event.endsAt || time, time);
@@ -230,36 +246,84 @@ class ReportReader {
       });
     }
     alerts.put({ ...row, state: 'firing', severity: event.severity, reports: reports + 1, lastAt: time });
-    this.track({ ...row, severity: event.severity });
+    this.track({ ...row, severity: event.severity }, outage);
     touched.raised.push(event);
     if (known?.state === 'firing') touched.continuing -= 1;
-    if (content && cardKey !== SUMMARY) touched.card = { ...touched.card, content, isExpired: false };
+    if (!content || cardKey === SUMMARY) return;
+    if (outage === 'new' && noveltyOf(wordingOf(content), wordingOf(touched.card.content)))
+      noteTextChange(this.application, touched.card, content, 'words');
+    touched.card = { ...touched.card, content, isExpired: false };
+  }
+
+  /** Decides whether a report continues the outage of an alert that fires, or the end of that outage was never sent (ADR 106). */
+  private outageOf({ state, startsAt }: AlertEvent, known: Alert | undefined): Outage {
+    if (state !== 'firing' || known?.state !== 'firing' || !this.state.isEnabled(VERSION_0_6)) return 'same';
+    if (startsAt !== undefined && known.startsAt !== undefined) return startsAt > known.startsAt ? 'either' : 'same';
+    if (!isSentOnce(this.report) || this.isCopy(known)) return 'same';
+    return this.application.time - known.lastAt >= RETURN_MS ? 'new' : 'either';
+  }
+
+  private isCopy({ lastAt }: Alert): boolean {
+    return this.state.isEnabled(VERSION_0_6) && Math.abs(this.application.time - lastAt) < COPY_MS;
+  }
+
+  /** Returns an alert's label on a card. On the summary card, it begins with the title of the card that the alert did not get. */
+  private nameOn({ cardKey }: AlertCard, label: string): string {
+    return cardKey === SUMMARY ? [this.report.card?.title, label].filter(Boolean).join(': ') : label;
+  }
+
+  /** Takes the texts of the repeated alerts, unless the report has changed their card anyway. Call it after the last `take`. */
+  takeTexts(): void {
+    if (!this.state.isEnabled(VERSION_0_6) || this.author.number === 0) return;
+    for (const index of new Set(this.repeated.map((one) => one.index))) {
+      const [card] = this.state.table(AlertCards).ofMessage({ room: this.room, index });
+      if (!card || this.touched.has(index)) continue;
+      const content = (card.cardKey !== SUMMARY && this.report.card) || card.content;
+      const novelties = [noveltyOf(wordingOf(content), wordingOf(card.content)), ...this.takeLabels(card)];
+      const novelty = novelties.includes('words') ? 'words' : novelties.find(Boolean);
+      if (!novelty) continue;
+      if (noteTextChange(this.application, card, content, novelty)) this.touch(card).card = { ...card, content };
+      else this.state.table(AlertCards).put({ ...card, content });
+    }
+  }
+
+  /** Stores the labels of a card's repeated alerts that say something new. Its thread lists only those with new words. */
+  private takeLabels(card: AlertCard): readonly Novelty[] {
+    return this.repeated.flatMap(({ key, index, label: sent }) => {
+      const known = this.known({ key }) as Alert;
+      const label = labelOf(this.nameOn(card, sent));
+      const novelty = index === card.index && noveltyOf(label, `${known.label} ${card.content.title ?? ''}`);
+      if (novelty) this.state.table(Alerts).put({ ...known, label, isNews: known.isNews || novelty === 'words' });
+      return novelty || [];
+    });
   }
 
   /**
-   * Counts a repeated report of a firing alert. The card is updated only if retention had removed its text, which the
-   * report restores.
+   * Counts a repeated report of a firing alert, and restores its card's text if retention had removed that.
    */
-  private repeat(known: Alert, event: AlertEvent): void {
+  private repeat(known: Alert, event: AlertEvent, outage: Outage): void {
     const { card: content } = this.report;
     const [card] = this.state.table(AlertCards).ofMessage(known);
     const isRestored = card?.isExpired && content;
     if (isRestored) this.touch(card).card = { ...card, content, isExpired: false };
     const label = isRestored ? labelOf(event.label) : known.label;
-    this.state.table(Alerts).put({ ...known, label, reports: known.reports + 1, lastAt: this.application.time });
-    if (this.track(known)) this.changedByRepeat.add(known.index);
+    const reports = known.reports + (this.isCopy(known) ? 0 : 1);
+    this.state.table(Alerts).put({ ...known, label, reports, lastAt: this.application.time });
+    this.repeated.push({ key: known.key, index: known.index, label: event.label });
+    if (this.track(known, outage)) this.changedByRepeat.add(known.index);
   }
 
   /**
    * Tells the controller that an alert fires. It learns of Synod's own alerts only once they are reported as urgent.
    * @returns whether that has changed anything
    */
-  private track(alert: Parameters<typeof onFiring>[1]): boolean {
+  private track(alert: Parameters<typeof onFiring>[1], outage: Outage): boolean {
     const { state, author, report } = this;
-    return state.isEnabled(VERSION_0_6) && (author.number > 0 || report.urgent) && onFiring(this.application, alert);
+    const isTracked = state.isEnabled(VERSION_0_6) && (author.number > 0 || report.urgent);
+    return isTracked && onFiring(this.application, alert, alwaysPages(report), outage);
   }
 
-  private known({ key }: AlertEvent): Alert | undefined {
+  private known({ key }: Pick<AlertEvent, 'key'>): Alert | undefined {
     return this.state.table(Alerts).get(alertKey(this.author.number, this.room, key));
   }
 
@@ -307,9 +371,9 @@ class ReportReader {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
     if (event.state !== 'firing') return;
     const { state, application } = this;
-    const wouldPage = this.report.urgent || groupToPage(state, summary.author, event.severity);
+    const wouldPage = this.report.urgent || groupToPage(state, summary.author, event.severity, alwaysPages(this.report));
     const isNews = state.isEnabled(VERSION_0_6)
-      ? wouldPage && this.track({ ...summary, key: OVERFLOW_KEY, severity: 'critical' })
+      ? wouldPage && this.track({ ...summary, key: OVERFLOW_KEY, severity: 'critical' }, 'same')
       : wouldPage && !hasJustPaged(summary, application.monotonicTime);
     if (summary.isFull && !isNews) return;
     const touched = this.touch(summary);
@@ -395,7 +459,7 @@ function publishAndPage(
   // A trusted webhook's page must not wait for the hourly limit, so beyond that limit it goes only to the webhook's group.
   const isTrustedPage =
     trustedGroupOf(state, author.number) &&
-    report.alerts.some((one) => groupToPage(state, author.number, one.severity));
+    report.alerts.some((one) => groupToPage(state, author.number, one.severity, alwaysPages(report)));
   const isGroupOnly = isTrustedPage && isAtHourlyLimit(state, author.number, application.monotonicTime);
   const before = cards.map((card) => state.table(PagingCards).ofMessage(card)[0]);
   const paging = cards.map((card) => refreshCard(application, card, isGroupOnly ? {} : { mentioned }));
@@ -407,15 +471,17 @@ function publishAndPage(
     const isNews = row?.unowned && (!before[at]?.unowned || row.severity !== before[at].severity);
     if (isNews && !isNew && card.cardKey === SUMMARY) touched.card = { ...card, shownAt: 0 };
     const fired: NewEntry = { what: 'fired', detail: highestSeverity(raised) };
-    if (raised.length > 0) addToTimeline(application, card, [fired, ...whyNoPage(state, card, row)], isNew);
+    if (raised.length > 0) addToTimeline(application, card, [fired, ...notPaged(state, card, row)], isNew);
     const firstRun = runs.length;
-    publish(touched, pagesAtOnce ? (groupToPage(state, author.number, row.severity)?.number ?? 0) : undefined);
+    publish(touched, pagesAtOnce ? (row.pagesGroup && alertGroupOf(state, author.number)?.number) || 0 : undefined);
     if (pagesAtOnce) markUrgent(application, firstRun);
     if (row) continue;
     if (report.urgent && raised.length > 0 && author.number > 0) announce(application, card, { state: 'no-recipient' });
     // A card without a row may still have an unanswered page from before the upgrade or a lockout.
     if (!isFiring(state, card)) endEscalation(application, card);
   }
+  // These replies come last, because each new card has reserved a message index.
+  for (const { card } of changed.filter(({ isNew }) => isNew)) listAlerts(application, card);
   review(application, paging);
   for (const index of reader.acknowledged) {
     const [card] = state.table(PagingCards).ofMessage({ room, index });
@@ -428,12 +494,9 @@ function publishAndPage(
 }
 
 /** Returns the timeline's entry that says why a card has nothing to page for; an empty list if it has. */
-function whyNoPage(state: ChatState, card: AlertCard, row: PagingCard | undefined): readonly NewEntry[] {
-  if (row?.unowned) return [];
-  if (row?.owner && hasOwned(state, card, 'info'))
-    return [{ what: 'not-paged', reason: 'owned', person: row.owner.person }];
-  if (card.author === 0) return [{ what: 'not-paged', reason: 'own-problem' }];
-  return [{ what: 'not-paged', reason: alertGroupOf(state, card.author) ? 'below-threshold' : 'no-group' }];
+function notPaged(state: ChatState, card: AlertCard, row: PagingCard | undefined): readonly NewEntry[] {
+  const reason = whyNoPage(state, card);
+  return reason ? [{ what: 'not-paged', reason, ...(reason === 'owned' && { person: row?.owner?.person }) }] : [];
 }
 
 /** Posts a new card, or updates its message. A summary card shows its changes only every `SUMMARY_MS`. */

@@ -103,11 +103,13 @@ export const messages = feature({
   commands: [Messages, sendTags],
   events: [
     // `urgent` is set if the message has paged people. Its `urgency` events record what happened next.
-    // `alertChange` is set if the servers wrote this reply, to say how the alert in its `target` has changed.
+    // `alertChange` is set if the servers wrote this reply, to say how the alert in its `target` has changed. A search finds
+    // such a reply only if it is `searchable`, because it says something that the card does not.
     messageKind('message', 'posted', {
       ...DETAILS,
       ...CARD_DETAILS,
       alertChange: optional(flag),
+      searchable: optional(flag),
       file: optional(Attachment),
       urgent: optional(flag),
     }),

@@ -18,6 +18,7 @@ import {
   withFallbacks,
 } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
+import { thresholdOf } from '../../rules/paging-rights';
 import { AlertGroups } from '../../state/alerts';
 import { PagingSettings } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
@@ -145,7 +146,7 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
     );
   const rooms = pagingRoomsOf(state, author);
   const { room: lost, snooze } = state.table(PagingSettings).of(String(author));
-  const confirm = `enter /webhook ${sender} pages @${group.name} from ${state.table(AlertGroups).of(String(author)).severity}`;
+  const confirm = `enter /webhook ${sender} pages @${group.name} from ${thresholdOf(state, author)}`;
   if (lost && !rooms.some(({ key }) => key === lost)) {
     const text = `${sender} cannot page @${group.name} in one of its rooms, because it was removed from there`;
     return gap(text, `add it to that room again, or ${confirm} if it need not report there`, true);

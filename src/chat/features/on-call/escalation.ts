@@ -28,7 +28,7 @@ import { conversationOf, type Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type MessageId, messageKey } from '../../state/table';
 import { groupNumbered } from '../../state/user-groups';
-import { alertKey, isAtLeast } from '../../values/alerts';
+import { alertKey } from '../../values/alerts';
 import { NOTICE_SENDER } from '../../values/ids';
 import { HOUR_MS, MAX_PAGED } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
@@ -87,7 +87,7 @@ function audienceOf(state: ChatState, cards: readonly PagingCard[], elapsedMs: n
     return { people: people.filter((one) => !isLockedOut(state, one)), levels: [], fallbacks: [], isTrusted: true };
   }
   const rule = state.table(AlertGroups).get(String(author));
-  const group = rule && cards.some(({ severity }) => isAtLeast(severity, rule.severity)) ? rule.group : 0;
+  const group = rule && cards.some(({ pagesGroup }) => pagesGroup) ? rule.group : 0;
   const isTrusted = group > 0 && trustedGroupOf(state, author) !== undefined;
   const own = levelsOf(state, groupNumbered(state, group), room, isTrusted);
   const others = mentioned?.groups.map((one) => levelsOf(state, groupNumbered(state, one), room, false)) ?? [];

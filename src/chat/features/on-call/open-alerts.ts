@@ -20,7 +20,7 @@ import { NOTICE_SENDER } from '../../values/ids';
 import { isConversation, roomLabel } from '../../values/names';
 import { OPEN_ALERT_ROW, type OpenAlertRow } from '../../values/schedules';
 import { peopleToPage } from './escalation';
-import { hasOwned } from './ownership';
+import { explainNoPage, hasOwned } from './ownership';
 import { refuseResponder } from './responses';
 
 const MAX_ROWS = 200;
@@ -38,6 +38,12 @@ function ownershipOf(state: ChatState, card: AlertCard): Pick<OpenAlertRow, 'sta
   if (!paging.owner || !hasOwned(state, paging, 'info')) return { state: 'quiet' };
   const { person: owner, snoozedUntil: until } = paging.owner;
   return { state: until ? 'snoozed' : 'acknowledged', owner, until };
+}
+
+function whyQuiet(state: ChatState, card: AlertCard): string | undefined {
+  if (isLockedOut(state, card.author)) return 'its sender has stopped working';
+  const isTracked = card.author === 0 || state.table(TrackedAlerts).ofMessage(card).length > 0;
+  return isTracked ? explainNoPage(state, card) : 'its monitor has yet to report it again';
 }
 
 /** Returns the open ones among these cards that the reader may read. Of an alert of Synod itself, that is only one copy. */
@@ -81,6 +87,7 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
     return {
       ...{ room: state.nameFor(person.key, room), index, position, title: titleOfCard(card) },
       ...{ sender: senderName(state, card.author), severity, since, firing, state: ownership.state },
+      whyNoPage: ownership.state === 'quiet' ? whyQuiet(state, card) : undefined,
       owner: owner && { person: owner.number, nick: owner.nick },
       until: ownership.until && toWallTime(state, ownership.until),
       pagesMe,

@@ -4,6 +4,7 @@
  */
 
 import type { Application } from '../../rules/application';
+import { alertGroupOf, thresholdOf } from '../../rules/paging-rights';
 import { addToTimeline } from '../../rules/timelines';
 import { type AlertCard, AlertCards, AlertGroups } from '../../state/alerts';
 import {
@@ -19,12 +20,10 @@ import {
 } from '../../state/paging';
 import type { ChatState } from '../../state/state';
 import type { MessageId } from '../../state/table';
-import { isAtLeast, OVERFLOW_KEY, SEVERITIES, type Severity } from '../../values/alerts';
+import { isAtLeast, OVERFLOW_KEY, RETURN_MS, reachesThreshold, SEVERITIES, type Severity } from '../../values/alerts';
 import { DAY_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { PageRecipients } from '../../values/urgency';
 
-/** An alert that returns within this time keeps its owner, or its place in the escalation. */
-const RETURN_MS = 30 * MINUTE_MS;
 /** The owner of an alert that still fires is reminded of it at this interval. */
 export const REMINDER_MS = DAY_MS;
 /** Any report of alerts that cannot be stored may be news. If one comes, their acknowledgement ends after this time. */
@@ -33,17 +32,24 @@ const OVERFLOW_EXPIRY_MS = 30 * MINUTE_MS;
 const SIMILAR_CARDS = 3;
 
 type Reported = Pick<TrackedAlert, 'author' | 'room' | 'key' | 'index' | 'severity'>;
+/** How a report of an alert that already fires relates to its outage: it is the `same`, a `new` one, or may be `either`. */
+export type Outage = 'same' | 'new' | 'either';
 
 /** Returns when the sweep must next look at a firing alert with this owner. */
 function ownerDueAt(owner: Owner | undefined, now: number): number | undefined {
   return owner && (owner.snoozedUntil ?? now + REMINDER_MS);
 }
 
-/** Whether an acknowledgement or a snooze still covers an alert that is reported as firing now. */
-function stillCovers(state: ChatState, owner: Owner, { author, key, severity }: Reported, now: number): boolean {
+/** Returns when an acknowledgement expires, or a snooze ends. */
+export function ownedUntil(state: ChatState, owner: Owner, { author, key }: Reported): number {
   const { expiryMinutes } = state.table(PagingSettings).of(String(author));
   const expiryMs = key === OVERFLOW_KEY ? OVERFLOW_EXPIRY_MS : expiryMinutes * MINUTE_MS;
-  return isAtLeast(owner.severity, severity) && now < (owner.snoozedUntil ?? owner.at + expiryMs);
+  return owner.snoozedUntil ?? owner.at + expiryMs;
+}
+
+/** Whether an acknowledgement or a snooze still covers an alert that is reported as firing now. */
+function stillCovers(state: ChatState, owner: Owner, alert: Reported, now: number): boolean {
+  return isAtLeast(owner.severity, alert.severity) && now < ownedUntil(state, owner, alert);
 }
 
 /** Synod's own alerts have a copy for each admin. A further copy, such as a new admin's, has the same owner as the others. */
@@ -64,23 +70,28 @@ function recordRelease(application: Application, alert: TrackedAlert, otherwise:
 }
 
 /** Records that an alert is reported as firing. @returns whether its card must be refreshed */
-export function onFiring(application: Application, alert: Reported): boolean {
+export function onFiring(application: Application, alert: Reported, alwaysPages: boolean, outage: Outage): boolean {
   const { state, time } = application;
   const { author, room, key, index, severity } = alert;
   const now = toPagingTime(state, time);
   const tracked = state.table(TrackedAlerts);
-  const row = { author, room, key, index, severity, isFiring: true, raised: { revision: state.position + 1, at: now } };
+  const raised = { revision: state.position + 1, at: now };
+  const row = { author, room, key, index, severity, alwaysPages, isFiring: true, raised };
   const found = tracked.get(TrackedAlerts.key(row));
   const known = found && (found.isFiring || now < (found.dueAt as number)) ? found : undefined;
+  const acknowledged = known?.owner?.snoozedUntil === undefined ? known?.owner : undefined;
   const isSame = known?.owner
-    ? stillCovers(state, known.owner, alert, now)
+    ? stillCovers(state, known.owner, alert, now) && !(acknowledged && outage === 'new')
     : known?.index === index && isAtLeast(known.severity, severity);
   if (known && !isSame) recordRelease(application, { ...known, index, severity }, 'expired');
   if (!known) tracked.put({ ...row, ...ownershipOfCopy(state, alert, now) });
   else if (!isSame) tracked.put(row);
   else if (key === OVERFLOW_KEY && known.owner && !known.owner.snoozedUntil)
     takeOwnership(state, [known], { ...known.owner, snoozedUntil: known.owner.at + OVERFLOW_EXPIRY_MS });
-  else if (known.isFiring && known.severity === severity) return false;
+  // The monitor may never report this outage again, so its page cannot wait for a report after the acknowledgement's expiry.
+  else if (acknowledged && (outage === 'either' || (known.isFiring && known.mayBeNew)))
+    tracked.put({ ...known, ...row, raised: known.raised, mayBeNew: true, dueAt: ownedUntil(state, acknowledged, alert) });
+  else if (known.isFiring && known.severity === severity && known.alwaysPages === alwaysPages) return false;
   else tracked.put({ ...row, raised: known.raised, owner: known.owner, dueAt: ownerDueAt(known.owner, now) });
   return true;
 }
@@ -100,7 +111,7 @@ export function takeOwnership(state: ChatState, alerts: readonly TrackedAlert[],
     const owned = { ...owner, severity: alert.severity };
     const keptUntil = Math.max(owner.at + RETURN_MS, owner.snoozedUntil ?? 0);
     const dueAt = alert.isFiring ? ownerDueAt(owned, owner.at) : keptUntil;
-    state.table(TrackedAlerts).put({ ...alert, owner: owned, dueAt });
+    state.table(TrackedAlerts).put({ ...alert, owner: owned, mayBeNew: undefined, dueAt });
   }
 }
 
@@ -116,17 +127,42 @@ export function release(application: Application, alerts: readonly TrackedAlert[
   const { state } = application;
   const tracked = state.table(TrackedAlerts);
   const raised = { revision: state.position + 1, at: 0 };
-  for (const alert of firingInOrder(alerts)) recordRelease(application, alert, 'owner-left');
+  const hasExpired = ({ mayBeNew, dueAt = 0 }: TrackedAlert) => mayBeNew && dueAt <= toPagingTime(state, application.time);
+  for (const alert of firingInOrder(alerts)) recordRelease(application, alert, hasExpired(alert) ? 'expired' : 'owner-left');
   for (const alert of alerts) {
-    if (alert.isFiring) tracked.put({ ...alert, raised, owner: undefined, dueAt: undefined });
+    if (alert.isFiring) tracked.put({ ...alert, raised, owner: undefined, mayBeNew: undefined, dueAt: undefined });
     else tracked.delete(TrackedAlerts.key(alert));
   }
 }
 
-/** The severities for which a card pages, the lowest first. Synod's own alerts page if they are critical. */
+/**
+ * The severities for which a card pages, the lowest first, each with the index of `TrackedAlerts` that has the alerts which
+ * do. Synod's own alerts page if they are critical.
+ */
 function pagingSeverities(state: ChatState, author: number, mentioned: PageRecipients | undefined) {
-  const threshold = author === 0 ? 'critical' : state.table(AlertGroups).get(String(author))?.severity;
-  return SEVERITIES.filter((one) => mentioned || (threshold && isAtLeast(one, threshold)));
+  const threshold = author === 0 ? 'critical' : thresholdOf(state, author);
+  return SEVERITIES.flatMap((severity) => {
+    const isForAll = mentioned || (threshold && reachesThreshold(threshold, severity, false));
+    return isForAll || threshold === 'default' ? ({ severity, by: isForAll ? 'unowned' : 'alwaysPaging' } as const) : [];
+  });
+}
+
+/** Returns why a card has nothing to page for; undefined if it has. */
+export function whyNoPage(state: ChatState, card: AlertCard) {
+  const [row] = state.table(PagingCards).ofMessage(card);
+  if (row?.unowned) return undefined;
+  if (row?.owner && hasOwned(state, card, 'info')) return 'owned';
+  if (card.author === 0) return 'own-problem';
+  return alertGroupOf(state, card.author) ? 'below-threshold' : 'no-group';
+}
+
+/** Says why a card that nobody owns pages nobody; undefined if it is owned or pages. The text becomes part of the card's message. */
+export function explainNoPage(state: ChatState, card: AlertCard): string | undefined {
+  const reason = whyNoPage(state, card);
+  const { severity } = state.table(AlertGroups).of(String(card.author));
+  if (reason === 'own-problem') return 'this problem is not urgent';
+  if (reason === 'below-threshold') return `its sender pages from ${severity} on`;
+  return reason === 'no-group' ? 'its sender has no group to page' : undefined;
 }
 
 /** Whether a card has an owned alert of at least this severity, which fires or has just ended. */
@@ -172,12 +208,14 @@ export function refreshCard(
   const earlier = before?.mentioned;
   const mentioned = wasWaiting && earlier && change.mentioned ? merged(earlier, change.mentioned) : change.mentioned;
   const severities = pagingSeverities(state, author, mentioned ?? earlier);
-  const counts = severities.map((one) => tracked.count('unowned', severityKey(card, one)));
+  const countOf = ({ by, severity }: (typeof severities)[number]) => tracked.count(by, severityKey(card, severity));
+  const counts = severities.map(countOf);
+  const pagesGroup = pagingSeverities(state, author, undefined).some(countOf);
   const unowned = counts.reduce((sum, one) => sum + one, 0);
-  const severity = severities.findLast((_, at) => counts[at]) ?? 'info';
+  const severity = severities.findLast((_, at) => counts[at])?.severity ?? 'info';
   // An owned alert that returns on a new card brings its owner along, whom the card must show.
   const inherited = () => tracked.ofMessage(card).sort((a, b) => (a.key < b.key ? -1 : 1));
-  const isInherited = !before && severities[0] && hasOwned(state, card, severities[0]);
+  const isInherited = !before && severities[0] && hasOwned(state, card, severities[0].severity);
   const owner =
     change.owner ?? before?.owner ?? (isInherited ? inherited().find((one) => one.owner)?.owner : undefined);
   if (!before && !owner && unowned === 0) return undefined;
@@ -185,7 +223,7 @@ export function refreshCard(
   let { waitingSince = 0, isFollowUp: follows = false, paged, shown = '' } = before ?? {};
   const beginsToWait = unowned > 0 && (!wasWaiting || change.owner);
   if (beginsToWait) {
-    const alerts = severities.flatMap((one) => tracked.find('unowned', severityKey(card, one)));
+    const alerts = severities.flatMap((one) => tracked.find(one.by, severityKey(card, one.severity)));
     waitingSince = alerts.reduce((first, { raised }) => Math.min(first, raised.at), Number.POSITIVE_INFINITY);
     // An alert that only returns continues its card's unanswered pages. Any other alert starts them anew.
     if (alerts.some(({ raised }) => raised.revision > (paged?.revision ?? 0))) paged = undefined;
@@ -194,7 +232,7 @@ export function refreshCard(
   const isMoved = before && escalationKey(before) !== escalationKey({ author, room, mentioned: mentioned ?? earlier });
   if (change.owner || isMoved) paged = undefined;
   if (beginsToWait || (unowned > 0 && severity !== before?.severity)) follows = isFollowUp(application, card, severity);
-  const summary = { unowned, severity, waitingSince, isFollowUp: follows, paged, owner, shown };
+  const summary = { unowned, severity, pagesGroup, waitingSince, isFollowUp: follows, paged, owner, shown };
   const row = { author, room, cardKey, index, mentioned: mentioned ?? earlier, ...summary };
   state.table(PagingCards).put(row);
   return row;

@@ -15,7 +15,9 @@ import {
   refuseChange,
   refuseRoute,
   senderName,
+  storeAlertGroup,
   tellOnCall,
+  thresholdOf,
   trustedGroupOf,
 } from '../../rules/paging-rights';
 import { mayManageBot, notInRoom, refuseResponse, requireAdmin, roomOf } from '../../rules/preconditions';
@@ -27,6 +29,7 @@ import {
   PagingCards,
   PagingClock,
   PagingSettings,
+  TextChanges,
   TrackedAlerts,
   toPagingTime,
   toWallTime,
@@ -35,7 +38,7 @@ import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { groupNamed, groupNumbered, type UserGroup } from '../../state/user-groups';
-import { Severity } from '../../values/alerts';
+import { formatThreshold, Threshold } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
 import { CoverageLevel, formatLevel } from '../../values/coverage';
 import { Name, type PersonRef, withoutCommand } from '../../values/ids';
@@ -175,14 +178,14 @@ const snoozeWebhook = command(
 // ---- Settings -----------------------------------------------------------------------------------------------------
 
 /** Sets or removes the group that a sender's alerts page, and applies that to the alerts that already fire. */
-function setRule(request: Request, author: number, group: UserGroup | undefined, severity: Severity): string {
+function setRule(request: Request, author: number, group: UserGroup | undefined, threshold: Threshold): string {
   const { application, state, person } = request;
   const before = state.table(AlertGroups).get(String(author));
-  const whom = group ? `@${group.name} from ${severity} on` : 'nobody';
+  const whom = group ? `@${group.name} ${formatThreshold(threshold)}` : 'nobody';
   const sender = senderName(state, author);
-  if (before?.group !== group?.number || before?.severity !== severity)
+  if (before?.group !== group?.number || thresholdOf(state, author) !== threshold)
     tellOnCall(application, author, person, `${person.nick} has let the alerts of ${sender} page ${whom}.`);
-  if (group) state.table(AlertGroups).put({ author, group: group.number, severity });
+  if (group) storeAlertGroup(state, author, group.number, threshold);
   else state.table(AlertGroups).delete(String(author));
   const cards = state.table(AlertCards).find('author', author);
   application.work.chargeRows(person.key, cards.length);
@@ -201,7 +204,7 @@ function findGroupToPage({ state, actor }: Asker, author: number, rooms: readonl
 }
 
 /** Applies `set-alert-group`. A webhook that is made to page gets a budget of its own, and is then trusted. */
-export function setAlertGroup(request: Request, nick: PersonRef, name: string | undefined, severity: Severity): Result {
+export function setAlertGroup(request: Request, nick: PersonRef, name: string | undefined, threshold: Threshold): Result {
   const { application, state, actor, author } = request;
   const webhook = visibleWebhook(request, nick);
   if ('code' in webhook) return refuse('not-your-bot', nick);
@@ -216,7 +219,7 @@ export function setAlertGroup(request: Request, nick: PersonRef, name: string | 
   else if (!state.actsAsAdmin(actor)) state.table(OwnBudgets).delete(webhook.key);
   const settings = state.table(PagingSettings);
   if (settings.of(String(webhook.number)).room) settings.merge({ author: webhook.number, room: '' });
-  application.audit(author, setRule(request, webhook.number, group, severity));
+  application.audit(author, setRule(request, webhook.number, group, threshold));
 }
 
 const setExpiry = command(
@@ -277,7 +280,7 @@ const coverage = query('coverage', {
     'whom each bot or webhook that you may know would page now; or the one with a name, or those that page a group',
   args: { nick: optional(nameOrId), group: optional(Name) },
   row: {
-    ...{ sender: text, severity: Severity, expiryMinutes: count, levels: listOf(CoverageLevel), gap: optional(text) },
+    ...{ sender: text, severity: Threshold, expiryMinutes: count, levels: listOf(CoverageLevel), gap: optional(text) },
     ...{ snoozedBy: optional(text), snoozedUntil: optional(count) },
   },
   advice: 'give the name of a webhook',
@@ -300,7 +303,7 @@ const coverage = query('coverage', {
       : rows.flatMap(({ sender, severity, expiryMinutes, levels, gap, snoozedBy, snoozedUntil = 0 }, at) => {
           const snoozed = snoozedBy ? `; snoozed by ${snoozedBy} until ${dateOf(snoozedUntil, true)}` : '';
           const expiry = formatDuration(expiryMinutes * MINUTE_MS);
-          const head = `${sender} pages from ${severity} on; acknowledgements last ${expiry}${snoozed}`;
+          const head = `${sender} pages ${formatThreshold(severity)}; acknowledgements last ${expiry}${snoozed}`;
           // Many webhooks page the same people, who are then listed only after the last of them.
           if (!gap && JSON.stringify(levels) === JSON.stringify(rows[at + 1]?.levels)) return head;
           const lines = levels.map((level) => `  ${formatLevel(level).join(': ')}`);
@@ -308,7 +311,8 @@ const coverage = query('coverage', {
         }),
 });
 
-function rowOf(state: ChatState, { author, group, severity }: { author: number; group: number; severity: Severity }) {
+function rowOf(state: ChatState, { author, group }: { author: number; group: number }) {
+  const severity = thresholdOf(state, author) as Threshold;
   const { expiryMinutes, snooze } = state.table(PagingSettings).of(String(author));
   const [room] = pagingRoomsOf(state, author);
   const isTrusted = trustedGroupOf(state, author) !== undefined;
@@ -389,7 +393,7 @@ export const paging = feature({
     { ...setHealthGroup, ...SINCE },
   ],
   queries: [coverage],
-  tables: [TrackedAlerts, PagingCards, AlertEscalations, PagingSettings, PagingClock],
+  tables: [TrackedAlerts, PagingCards, AlertEscalations, PagingSettings, PagingClock, TextChanges],
   triggers: {
     roomLeft(state, { number }, room) {
       if (trustedGroupOf(state, number)) state.table(PagingSettings).merge({ author: number, room });

@@ -3,9 +3,11 @@
 import { sha256 } from '#crypto';
 import { text } from '../../../lib/schema';
 import { query } from '../../rules/feature';
-import { pagingRoomsOf, trustedGroupOf } from '../../rules/paging-rights';
+import { pagingRoomsOf, thresholdOf, trustedGroupOf } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
-import { AlertGroups } from '../../state/alerts';
+import type { Threshold } from '../../values/alerts';
+import { ownedUntil } from './ownership';
+import { AlertGroups, Alerts } from '../../state/alerts';
 import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
@@ -14,7 +16,7 @@ import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
-import { DAY_MS, MAX_PAGED, MINUTE_MS } from '../../values/limits';
+import { DAY_MS, MAX_PAGED } from '../../values/limits';
 import { STANDBY_LIST, type StandbyLevel, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
 import { channelOf, isPushForm } from '../outbox/contact-methods';
 import { MailService, MailSettings } from '../outbox/mail-state';
@@ -83,20 +85,22 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
   const trusted = rules.filter(
     ({ author }) => author > 0 && trustedGroupOf(state, author) && !isLockedOut(state, author),
   );
-  return trusted.flatMap(({ author, severity: threshold }) => {
+  return trusted.flatMap(({ author }) => {
+    const threshold = thresholdOf(state, author) as Threshold;
     const { key, nick } = state.personNumbered(author) as Person;
     const { room, levels, isCovered } = routeOf(state, author);
     if (!room) return [];
-    const expiryMs = state.table(PagingSettings).of(String(author)).expiryMinutes * MINUTE_MS;
     const standIns = isCovered ? [] : admins;
     const owned = state
       .table(TrackedAlerts)
       .find('author', author)
-      .flatMap(({ key, owner, isFiring }) =>
-        owner && isFiring
-          ? { key, severity: owner.severity, until: toWallTime(state, owner.snoozedUntil ?? owner.at + expiryMs) }
-          : [],
-      );
+      .flatMap((alert) => {
+        const { key, owner, isFiring, alwaysPages } = alert;
+        if (!owner || !isFiring) return [];
+        const reported = alwaysPages && !owner.snoozedUntil ? state.table(Alerts).get(TrackedAlerts.key(alert)) : undefined;
+        const until = toWallTime(state, ownedUntil(state, owner, alert));
+        return { key, severity: owner.severity, until, reportedAt: reported?.lastAt };
+      });
     return {
       ...{ author, nick, threshold, snoozedUntil: snoozedUntil(state, author) },
       secretIds: state

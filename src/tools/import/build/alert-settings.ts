@@ -2,7 +2,7 @@
 
 import { expectHeartbeat, Heartbeats, MAX_HEARTBEATS } from '../../../chat/features/alerts/heartbeats';
 import type { ChatMachine } from '../../../chat/machine';
-import { trustIfOwnerMay } from '../../../chat/rules/paging-rights';
+import { storeAlertGroup, trustIfOwnerMay } from '../../../chat/rules/paging-rights';
 import { AlertGroups } from '../../../chat/state/alerts';
 import { PagingSettings } from '../../../chat/state/paging';
 import { isBot, type Person } from '../../../chat/state/people';
@@ -26,7 +26,7 @@ export function addAlertSettings(
     const group = groupOf(alertGroup.name);
     if (!isBot(person)) throw invalid('only a bot or a webhook can have the field "alertGroup"; remove it');
     if (!group) throw invalid('the field "alertGroup" must name a group in the import');
-    state.table(AlertGroups).put({ author: person.number, group: group.number, severity: alertGroup.severity });
+    storeAlertGroup(state, person.number, group.number, alertGroup.severity);
     // An export of 0.5.0 does not say whether a webhook is trusted.
     if (ownBudget === undefined) trustIfOwnerMay(state, person.number);
   }

@@ -256,6 +256,7 @@ export class NewChat {
         bot: bot || undefined,
         urgent,
         alertChange: (reply && record.alertChange) || undefined,
+        searchable: (reply && record.searchable) || undefined,
         file: file && named && attachmentOf(file, named),
       };
       const shownPart =
