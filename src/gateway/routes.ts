@@ -51,7 +51,7 @@ export class HttpService {
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
-    this.callers = new Callers(connection, options.standby);
+    this.callers = new Callers(connection, options.standby, log);
     this.slack = new SlackService(this.requests, this.callers, options, connection.machine, log);
     this.app = new Hono<{ Bindings: Bindings }>()
       .get('/readyz', (context) => {

@@ -362,6 +362,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   '@hono/node-server': ['gateway/http/'],
   '@hono/node-server/utils/response': ['gateway/http/'],
   '@fastify/busboy': ['gateway/http/'],
+  '@streamparser/json': ['gateway/webhooks/'],
   commander: ['cli/', 'main.ts'],
 };
 

@@ -51,6 +51,8 @@ export const SUMMARY_FACTOR = 1.25;
 export const TEST_KEY = 'synod-test';
 export const GAP_KEY = 'synod-gap';
 export const OVERFLOW_KEY = '';
+/** The key of the alert that says that a heartbeat is missing, or that a job has failed. */
+export const HEARTBEAT_KEY = 'synod-heartbeat';
 
 /** Whether an alert is resolved as soon as somebody owns it, because no monitor will report its end. */
 export function resolvesItself(key: string): boolean {
@@ -65,6 +67,8 @@ export function alertKey(author: number, room: string, key: string): string {
 export const MAX_ALERT_KEY_UNITS = 255;
 export const MAX_ALERT_LABEL_UNITS = 200;
 export const MAX_ALERTS_IN_REPORT = 500;
+/** The length of the reason that a webhook's owner is given for a refused request. */
+export const MAX_REFUSAL_UNITS = 200;
 /** How many of its alerts a card or a reply lists. */
 export const MAX_LISTED_ALERTS = 8;
 /** An open alert that was not reported for this long is shown as stale. Alertmanager repeats every four hours by default. */

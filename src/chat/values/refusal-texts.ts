@@ -443,6 +443,7 @@ export const REFUSAL_TEXTS = {
     'anonymous-alert': () => 'anonymous users cannot report alerts',
     'cards-for-bots': () => 'only bots and webhooks can post cards; post plain text instead',
     'alert-not-edited': () => 'an alert message cannot be edited; only the monitoring system that sent it updates it',
+    'only-webhooks': () => 'only a webhook or a bot can report this; use the URL of a webhook',
     'webhook-has-alerts': (nick: string) =>
       `${nick} has open alerts, and a heartbeat webhook cannot post alerts; create a separate webhook for the heartbeat`,
     'own-fallback': () => 'a group cannot be its own fallback; choose another group',

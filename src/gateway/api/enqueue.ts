@@ -5,42 +5,54 @@ import { hexOf } from '../../lib/format';
 import { type Callers, REQUEST_BYTES } from '../http/callers';
 import { decodeText } from '../http/charset';
 import { fail, type Problem } from '../http/error';
-import { readBodyWithToken } from '../http/input';
+import { BodyTooLarge, readBodyWithToken } from '../http/input';
 import { parseJson } from '../http/parse-json';
 import type { PendingRequest } from '../http/requests';
 import { orThrow, respond, statusOf } from '../http/responses';
 import { readEvent } from '../webhooks/pagerduty';
+import { kumaNoticeOf } from '../webhooks/uptime-kuma';
 import { keyOf } from './operations';
-import { webhookError } from './webhooks';
+import { refuseIfValid, say, webhookError } from './webhooks';
 
 /** The maximum size of an event. It is PagerDuty's limit, which senders such as Alertmanager respect. */
 const MAX_EVENT_BYTES = 512 * 1024;
 /** Matches the field and captures its JSON string. JSON allows an escape for any character, also in a field's name. */
 const ROUTING_KEY = new RegExp(String.raw`^"${'routing_key'.replace(/./g, plainOrEscaped)}"\s*:\s*("(?:[^"\\]|\\.)*")`);
 const NO_KEY = "send a JSON object with a webhook's secret as 'routing_key'";
+const NOT_JSON = 'the event is not valid JSON; check its quotes and line breaks';
 
 /** Handles one PagerDuty event by posting it as an alert. @throws HttpError, SchemaError */
 export async function enqueue(request: PendingRequest, callers: Callers): Promise<Response> {
   const { headers } = request.http.incoming;
-  const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details');
+  const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details').catch(
+    (error: unknown) => refuseLargeEvent(request, callers, error),
+  );
   const decoded = () => decodeText(body, headers['content-type'] ?? '');
-  return callers.serve(routingKeyIn(decoded()) ?? fail('bad-request', NO_KEY), request, async (caller) => {
+  return callers.serveWebhook(routingKeyIn(decoded()) ?? fail('bad-request', NO_KEY), request, async (caller) => {
     const { limits, machine } = caller.connection;
     caller.hold(request, REQUEST_BYTES + body.length);
     await caller.until(caller.stateForParsing, request);
     const key = keyOf(headers, caller);
     const newKey = key ?? hexOf(machine.randomBytes(16));
     // Parse the event in a single step, so that events with the same dedup key are posted in their order of arrival.
-    const { report, dedupKey } = await caller.parse(request, () =>
-      readEvent(Object(parseJson(decoded()) ?? fail('bad-request', NO_KEY)), newKey, limits.textBytes),
-    );
-    const command = { type: 'alert', room: '', ...report } as const;
+    const { report, dedupKey, notice } = await caller.parse(request, () => {
+      const event = Object(parseJson(decoded()) ?? fail('bad-request', NOT_JSON));
+      return { ...readEvent(event, newKey, limits.textBytes), notice: kumaNoticeOf(event, limits.textBytes) };
+    });
+    const command = notice ? say(notice) : ({ type: 'alert', room: '', ...report } as const);
     await caller.withAlerts(request, [command], async () => {
       request.markSubmitted();
       orThrow(await caller.post(command, key, () => caller.hashOf('body', body)));
     });
     return answer(202, { status: 'success', message: 'Event processed', dedup_key: dedupKey });
   });
+}
+
+/** Refuses an event that could not be read. If it is too large and its start names a webhook, that webhook's owner is told. */
+async function refuseLargeEvent(request: PendingRequest, callers: Callers, error: unknown): Promise<never> {
+  const secret = error instanceof BodyTooLarge && routingKeyIn(error.start.toString());
+  if (secret) await callers.serveWebhook(secret, request, (caller) => refuseIfValid(request, caller, error));
+  throw error;
 }
 
 /** Finds `routing_key` without the cost of parsing the JSON. Only a top-level field counts: a nested alert label may have that name. */

@@ -16,7 +16,7 @@ import { streamEvents } from './events';
 import { openApiDocument } from './openapi';
 import { keyOf, OPERATIONS, type Operation } from './operations';
 import { upload, uploadPicture } from './upload';
-import { postWebhook, testWebhook, webhookError } from './webhooks';
+import { serveWebhook, webhookError } from './webhooks';
 
 const NO_TOKEN: Problem = {
   code: 'bad-token',
@@ -54,15 +54,14 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
   let document: string | undefined;
   return new Hono<{ Bindings: Bindings }>()
     .all('/hooks/*', ({ req, env }) => {
-      if (req.method !== 'POST') return wrongMethod(['POST']);
-      // Senders written for Discord append a path segment after the token, so any other than `test` is ignored.
-      const [, , token = '', suffix] = req.path.split('/');
-      const serve = suffix === 'test' ? testWebhook : postWebhook;
-      const post = (request: PendingRequest) => callers.serve(token, request, (caller) => serve(request, caller));
+      const [, , token = '', ...rest] = req.path.split('/');
+      const ending = rest.filter(Boolean).join('/');
+      const post = (request: PendingRequest) =>
+        callers.serveWebhook(token, request, (caller) => serveWebhook(request, caller, methodOf(req), ending));
       return requests.run(
         env,
         post,
-        counted((why) => problem(webhookError(why))),
+        counted((why) => problem(webhookError(why), why.code === 'wrong-method' ? { allow: 'POST' } : {})),
       );
     })
     .all('/v2/enqueue', ({ req, env }) => {

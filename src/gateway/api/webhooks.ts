@@ -7,14 +7,28 @@ import type { CommandOf, PlainCommand } from '../../chat/api/commands';
 import { safeName } from '../../chat/values/attachments';
 import type { AckEvent, ErrorEvent } from '../../client/session/events';
 import { toDate } from '../../lib/format';
-import type { Caller } from '../http/callers';
+import { type Caller, REQUEST_BYTES } from '../http/callers';
 import { fail, HttpError, type Problem } from '../http/error';
 import { inMemory, storeFile } from '../http/files';
-import { type Form, isMultipart, MAX_WEBHOOK_BYTES, parseForm, queryOf, readBody } from '../http/input';
+import {
+  BODY_MS,
+  BodyTooLarge,
+  encodingOf,
+  type Form,
+  isMultipart,
+  MAX_WEBHOOK_BYTES,
+  parseForm,
+  queryOf,
+  readBody,
+  streamBody,
+  TOO_SLOW,
+} from '../http/input';
 import type { Steps } from '../http/pacer';
 import type { PendingRequest } from '../http/requests';
 import { json, orThrow, respond, statusOf } from '../http/responses';
-import { readForm, readWebhook, senderOf, type WebhookMessage, withNote } from '../webhooks/parse';
+import { readForm, readWebhook, type Sender, senderOf, type WebhookMessage, withNote } from '../webhooks/parse';
+import { Storm } from '../webhooks/storm';
+import { postFailure, postSuccess } from './jobs';
 import { keyOf } from './operations';
 import { pagedHeader } from './post-details';
 
@@ -22,6 +36,24 @@ import { pagedHeader } from './post-details';
 const WEBHOOK_ROOM = 'own';
 /** The timeout for storing the files of a multipart webhook. After it, the text is posted without them. */
 export const FILES_MS = 15_000;
+/** How long a storm is read. It is below `BODY_MS`, so that the alerts which have arrived by then are posted. */
+export const STORM_MS = 20_000;
+/** The memory that is charged for what `Storm` keeps. */
+const STORM_HELD_BYTES = 7 * 1024 * 1024;
+/** The endings of a webhook's URL that take a message. Senders written for Discord append `slack` or `github`. */
+const MESSAGE_ENDINGS = ['', 'slack', 'github'];
+/** The endings that a job uses besides an exit status, and the methods with which it may request them. */
+const JOB_ENDINGS = ['', 'fail', 'start', 'log'];
+const JOB_METHODS = ['GET', 'POST', 'PUT'];
+const NO_ENDING: Problem = {
+  code: 'not-found',
+  message:
+    "the URL has an unknown ending; end it with the webhook's secret, or add /fail, /start, /log or an exit status",
+};
+const ONLY_POST: Problem = {
+  code: 'wrong-method',
+  message: 'this URL accepts only POST requests; a sender that was redirected needs the final URL',
+};
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
 const EMPTY = 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.';
@@ -31,42 +63,113 @@ export function webhookError(why: Problem): Problem {
   return why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why;
 }
 
-/** Posts a webhook request as a message or as alerts. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
-export async function postWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
+/**
+ * Serves a request to a webhook's URL.
+ * @param ending the path after the secret
+ * @throws HttpError, SchemaError
+ */
+export async function serveWebhook(request: PendingRequest, caller: Caller, method: string, ending: string) {
+  if (method === 'POST' && MESSAGE_ENDINGS.includes(ending)) return postWebhook(request, caller);
+  if (method === 'POST' && ending === 'test') return testWebhook(request, caller);
+  const exitStatus = /^\d{1,3}$/.test(ending) && Number(ending) <= 255 ? Number(ending) : undefined;
+  const isOfJob = exitStatus !== undefined || JOB_ENDINGS.includes(ending);
+  if (!isOfJob || !JOB_METHODS.includes(method)) {
+    const isKnown = isOfJob || ending === 'test' || MESSAGE_ENDINGS.includes(ending);
+    return refuseIfValid(request, caller, new HttpError(isKnown ? ONLY_POST : NO_ENDING));
+  }
+  if (ending === 'fail' || exitStatus)
+    return confirmation(request, caller, '', await postFailure(request, caller, exitStatus));
+  const isSuccess = ending === '' || exitStatus === 0;
+  if (isSuccess) caller.joinLine(request);
+  await caller.until(isSuccess ? caller.stateForParsing : 'valid', request);
+  const ack = isSuccess ? await postSuccess(request, caller) : undefined;
+  // After a redirect, Alertmanager sends GET without its alerts, and would take a success for their delivery.
+  if (ending === '' && !ack) throw new HttpError(ONLY_POST);
+  return respond('ok', 'text/plain');
+}
+
+/** Refuses a request once its secret is known to be valid, so that the webhook's owner can be told. */
+export async function refuseIfValid(request: PendingRequest, caller: Caller, error: unknown): Promise<never> {
+  await caller.until('valid', request);
+  throw error;
+}
+
+/** Reads and converts a request. `content` identifies it for its idempotency key. @throws HttpError, SchemaError */
+async function readRequest(request: PendingRequest, caller: Caller, sender: Sender) {
   const { textBytes } = caller.connection.limits;
+  const contentType = request.http.incoming.headers['content-type'] ?? '';
+  let body: Buffer | undefined;
+  try {
+    const onArrival = () => caller.joinLine(request);
+    const whole = await readBody(request, caller, MAX_WEBHOOK_BYTES, onArrival, caller.stateForParsing);
+    body = whole;
+    const form = isMultipart(request) ? await parseForm(request, caller, whole) : undefined;
+    const files = form?.files ?? [];
+    const read = () =>
+      form
+        ? readForm(form.fields, files.length > 0, textBytes, sender)
+        : readWebhook(whole, contentType, textBytes, sender);
+    const message = await caller.parseInSteps(request, converted(read));
+    // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
+    const ofFiles = files.flatMap((file) => [file.name, file.content]);
+    const content = form
+      ? [message?.reports ? JSON.stringify(form.fields) : (message?.text ?? ''), ...ofFiles]
+      : [whole];
+    return { message, files, body: whole, content };
+  } catch (error) {
+    if (!(error instanceof HttpError) || error.code !== 'too-large') throw error;
+    if (isMultipart(request) || sender.event) return refuseIfValid(request, caller, error);
+    // A body that was read whole has too many values to parse at once.
+    const start = error instanceof BodyTooLarge ? error.start : (body as Buffer);
+    const storm = await readStorm(request, caller, start, !body && encodingOf(request) !== '');
+    if (!storm.hasAlerts) throw error;
+    const read = () => ({ text: '', kind: 'message', reports: storm.reports(textBytes) }) as const;
+    const message = await caller.parseInSteps(request, converted(read));
+    return { message, files: [], body: '', content: [JSON.stringify(message?.commands)] };
+  }
+}
+
+/** Reads the alerts of a body that is too large to hold, for at most `STORM_MS`. @throws HttpError */
+async function readStorm(request: PendingRequest, caller: Caller, start: Buffer, isCompressed: boolean) {
+  const { clock } = caller.connection.machine;
+  await caller.until('valid', request);
+  caller.hold(request, REQUEST_BYTES + start.length + STORM_HELD_BYTES);
+  request.setTimeout(BODY_MS, TOO_SLOW);
+  const untilMs = clock.monotonicMs() + STORM_MS;
+  const chunks = streamBody(request, start, isCompressed);
+  const storm = new Storm();
+  try {
+    while (clock.monotonicMs() < untilMs) {
+      const { value: chunk } = await request.wait(chunks.next());
+      if (!chunk || !(await caller.parse(request, () => storm.write(chunk)))) break;
+    }
+  } finally {
+    void chunks.return(undefined);
+  }
+  caller.joinLine(request);
+  await caller.until(caller.stateForParsing, request);
+  return storm;
+}
+
+/** Posts a webhook request as a message or as alerts. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
+async function postWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
   const { headers } = request.http.incoming;
-  const contentType = headers['content-type'] ?? '';
   const sender = senderOf(headers);
-  const body = await readBody(
-    request,
-    caller,
-    MAX_WEBHOOK_BYTES,
-    () => caller.joinLine(request),
-    caller.stateForParsing,
-  );
-  const form = isMultipart(request) ? await parseForm(request, caller, body) : undefined;
-  const files = form?.files ?? [];
-  const read = () =>
-    form
-      ? readForm(form.fields, files.length > 0, textBytes, sender)
-      : readWebhook(body, contentType, textBytes, sender);
-  const message = await caller.parseInSteps(request, converted(read));
+  const { message, files, body, content } = await readRequest(request, caller, sender);
   if (!message) return new Response(null, { status: 204 });
   const { text } = message;
   // GitHub's delivery ID stays the same on redelivery, so it serves as an idempotency key. Gitea's does not; GitLab sends its own key.
   const delivery = sender.event?.host === 'github' && headers['x-github-delivery'];
   const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
-  // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
-  const ofFiles = files.flatMap((file) => [file.name, file.content]);
-  const content = form ? [message.reports ? JSON.stringify(form.fields) : text, ...ofFiles] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
   if (files.length === 0) {
     const { commands } = message;
-    const ack = await caller.withAlerts(request, commands, () =>
+    const ack =
       commands.length > 0
-        ? postAll(request, caller, commands, key, digest).then(orThrow)
-        : postHeartbeat(request, caller),
-    );
+        ? await caller.withAlerts(request, commands, () =>
+            postAll(request, caller, commands, key, digest).then(orThrow),
+          )
+        : ((await postSuccess(request, caller)) ?? fail('bad-request', EMPTY));
     const isUrgent = message.kind === 'urgent';
     return confirmation(request, caller, text, ack, isUrgent ? await pagedHeader(caller, ack.position) : {});
   }
@@ -101,18 +204,10 @@ function* converted(
 }
 
 /** Fires the webhook's test alert, whatever the request's body is. @throws HttpError */
-export async function testWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
+async function testWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
   await readBody(request, caller, MAX_WEBHOOK_BYTES);
   request.markSubmitted();
   return confirmation(request, caller, '', orThrow(await caller.session.post({ type: 'test-alert', nick: '' })));
-}
-
-/** Treats an empty message as a heartbeat. @throws HttpError 400 unless the webhook expects heartbeats */
-async function postHeartbeat(request: PendingRequest, { session }: Caller): Promise<AckEvent> {
-  request.markSubmitted();
-  const outcome = await session.post({ type: 'heartbeat' });
-  if (outcome.type === 'error' && outcome.code === 'bad-text') fail('bad-request', EMPTY);
-  return orThrow(outcome);
 }
 
 /**
@@ -149,7 +244,7 @@ async function postAll(
   return first;
 }
 
-function say(text: string, kind: WebhookMessage['kind'] = 'message'): PlainCommand {
+export function say(text: string, kind: WebhookMessage['kind'] = 'message'): PlainCommand {
   return { type: 'say', room: '', text, kind };
 }
 

@@ -9,17 +9,21 @@
 import { createHmac } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PlainCommand } from '../../chat/api/commands';
-import type { AlertReport } from '../../chat/values/alerts';
+import { type AlertReport, MAX_REFUSAL_UNITS } from '../../chat/values/alerts';
 import { hashOfCode, hashOfKey, lookupIdOf } from '../../chat/values/codes';
-import { MAX_KEEP_MS } from '../../chat/values/limits';
+import { MAX_KEEP_MS, MINUTE_MS } from '../../chat/values/limits';
 import type { StandbyWebhook } from '../../chat/values/standby';
+import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
+import { sanitize } from '../../client/text/sanitize';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
+import type { Logger } from '../../lib/log';
 import { Timer } from '../../lib/machine';
+import { SchemaError } from '../../lib/schema';
 import { keyText } from '../../lib/signer';
 import { ticketBytes, ticketForAllFiles } from '../../protocol/wire/ticket';
 import type { ClusterConnection } from '../sessions/cluster-connection';
@@ -103,6 +107,7 @@ export class Callers {
   constructor(
     private readonly connection: ClusterConnection,
     private readonly standby?: AlertWatcher,
+    private readonly log?: Logger,
   ) {
     this.budgets = {
       work: new WorkBudgets(connection.machine),
@@ -123,6 +128,28 @@ export class Callers {
     } finally {
       caller.release(request);
     }
+  }
+
+  /** Like `serve`, for a request to a webhook. If it is refused although its secret is valid, the webhook's owner is told (ADR 106). */
+  serveWebhook(secret: string, request: PendingRequest, work: (caller: Caller) => Promise<Response>) {
+    const caller = this.get(secret, request.http.address);
+    return this.serve(secret, request, work).catch((error: unknown) => {
+      const why = error instanceof SchemaError ? { code: 'bad-request', message: error.message } : error;
+      if (why !== error || why instanceof HttpError) this.reportRefusal(caller, why as Problem);
+      throw error;
+    });
+  }
+
+  private reportRefusal(caller: Caller, { code, message }: Problem): void {
+    const status = statusOf(code);
+    const nowMs = this.connection.machine.clock.monotonicMs();
+    // The standby reports the requests that failed because the cluster was down.
+    const isOutage = status === 503 && message !== DELAYED.message;
+    if (!caller.isValid || code === BAD_TOKEN.code || isOutage || nowMs < caller.reportedMs + MINUTE_MS) return;
+    caller.reportedMs = nowMs;
+    const reason = clipped(sanitize(message), MAX_REFUSAL_UNITS);
+    this.log?.warn(`a request to the webhook ${caller.session.nick} was refused with the status ${status}`);
+    void caller.session.post({ type: 'report-refusal', status, reason });
   }
 
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases them. If memory runs short, the request is aborted. */
@@ -184,6 +211,8 @@ export class Caller {
   readonly session: ChatSession;
   /** Whether the servers are delaying this caller's posts because of the rate limit. */
   isSlowed = false;
+  /** When a refused request was last reported to the servers. */
+  reportedMs = Number.NEGATIVE_INFINITY;
   /** Maps the log position of each of this caller's latest messages to the message's index within its room. */
   readonly posted = new Map<number, { readonly index: number; readonly hasMentions: boolean }>();
   /** For each recent lock request of this API token: whether the lock was lost because the log was rolled back. */

@@ -1,7 +1,8 @@
 /** Reads what a request carries: its query, its body, and the parts of a multipart form. */
 
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
+import { createUnzip, gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Dicer } from '@fastify/busboy';
 import { pushTo } from '../../lib/multimap';
 import { type Fields, fromExactJson, SchemaError, type ValuesOf } from '../../lib/schema';
@@ -29,11 +30,21 @@ const SLICE_BYTES = 16 * 1024;
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
 export const BODY_MS = 30_000;
-const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
+export const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
 const FORM_TOO_LARGE: Problem = {
   code: 'too-large',
   message: `the form is too large: a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`,
 };
+
+/** A body that is too large to hold. `start` has its bytes that were received, still compressed, and the request has the rest. */
+export class BodyTooLarge extends HttpError {
+  constructor(
+    message: string,
+    readonly start: Buffer,
+  ) {
+    super({ code: 'too-large', message });
+  }
+}
 
 export interface Form {
   readonly fields: Readonly<Record<string, string>>;
@@ -93,8 +104,8 @@ export async function readBody(
   state: 'valid' | 'writable' = 'writable',
 ): Promise<Buffer> {
   const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : maxBodyBytes;
-  const hold = (bytes: number) => {
-    if (bytes > maxBytes) fail('too-large', `the body exceeds ${maxBytes} bytes`);
+  const hold = (bytes: number, start: Buffer = Buffer.alloc(0)) => {
+    if (bytes > maxBytes) throw new BodyTooLarge(`the body exceeds ${maxBytes} bytes`, start);
     caller.hold(request, REQUEST_BYTES + bytes);
   };
   const declared = Number(request.http.incoming.headers['content-length'] ?? 0);
@@ -110,8 +121,29 @@ export async function readBody(
   const encoding = encodingOf(request);
   if (encoding === '') return sent;
   const body = await caller.parse(request, () => decompress(sent, encoding, maxBytes));
-  hold(body?.length ?? Number.POSITIVE_INFINITY);
+  hold(body?.length ?? Number.POSITIVE_INFINITY, sent);
   return body as Buffer;
+}
+
+/**
+ * Reads a body that is too large to hold, and decompresses it. The sender has to wait while a chunk is not taken.
+ * @param start the bytes that `readBody` has received
+ * @returns chunks, which end early if the sender disconnects or the compressed data is damaged
+ */
+export async function* streamBody(request: PendingRequest, start: Buffer, isCompressed: boolean) {
+  const { incoming, outgoing } = request.http;
+  if (start.length === 0 && incoming.headers.expect !== undefined) outgoing.writeContinue();
+  async function* received(): AsyncGenerator<Buffer> {
+    for (let at = 0; at < start.length; at += SLICE_BYTES) yield start.subarray(at, at + SLICE_BYTES);
+    if (!incoming.readableEnded) yield* incoming.iterator({ destroyOnReturn: false });
+  }
+  try {
+    yield* isCompressed
+      ? (Readable.from(received(), { objectMode: false }).compose(createUnzip()) as AsyncIterable<Buffer>)
+      : received();
+  } catch {
+    // The caller notices that its input is incomplete.
+  }
 }
 
 /**
@@ -126,8 +158,8 @@ export async function readBodyWithToken(
   maxBytes = EAGER_BYTES,
   advice = 'send the token as Authorization: Bearer TOKEN',
 ): Promise<Buffer> {
-  const hold = (bytes: number) => {
-    if (bytes > maxBytes) fail('too-large', `the body exceeds ${maxBytes} bytes; ${advice}`);
+  const hold = (bytes: number, start: Buffer = Buffer.alloc(0)) => {
+    if (bytes > maxBytes) throw new BodyTooLarge(`the body exceeds ${maxBytes} bytes; ${advice}`, start);
     if (!request.isAnswered) callers.holdWithoutToken(request, REQUEST_BYTES + bytes);
   };
   request.setTimeout(BODY_MS, TOO_SLOW);
@@ -141,9 +173,13 @@ export async function readBodyWithToken(
 
 /**
  * Buffers the request body.
- * @param hold called with the new size whenever the body grows beyond `declared`; throws to reject it
+ * @param hold called with the new size and content whenever the body grows beyond `declared`; throws to stop reading
  */
-function receive({ http: { incoming, outgoing } }: PendingRequest, declared: number, hold: (bytes: number) => void) {
+function receive(
+  { http: { incoming, outgoing } }: PendingRequest,
+  declared: number,
+  hold: (bytes: number, start: Buffer) => void,
+) {
   return new Promise<Buffer>((resolve, reject) => {
     let body: Buffer = Buffer.alloc(0);
     let size = 0;
@@ -155,8 +191,10 @@ function receive({ http: { incoming, outgoing } }: PendingRequest, declared: num
       else part.copy(body, size);
       size += part.length;
       try {
-        if (size > declared) hold(size);
+        if (size > declared) hold(size, body.subarray(0, size));
       } catch (error) {
+        incoming.off('data', onData).pause();
+        body = Buffer.alloc(0);
         reject(error);
       }
     };

@@ -3,7 +3,14 @@
  * monitors have reported and who has answered, and says whom to ring now.
  */
 
-import { type AlertReport, isAtLeast, MAX_ALERTS, OVERFLOW_KEY, type Severity } from '../../chat/values/alerts';
+import {
+  type AlertReport,
+  HEARTBEAT_KEY,
+  isAtLeast,
+  MAX_ALERTS,
+  OVERFLOW_KEY,
+  type Severity,
+} from '../../chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import {
   type GapReport,
@@ -117,7 +124,9 @@ export class Outage {
     return reports.flatMap(({ alerts: events, card }) =>
       events.flatMap(({ key: reported, state, severity, label }) => {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
-        if (state === 'acknowledged' || (!fits && state === 'resolved')) return [];
+        // A job's success matters only if it ends a failure.
+        const isIdle = state === 'resolved' && (!fits || (reported === HEARTBEAT_KEY && !known.has(reported)));
+        if (state === 'acknowledged' || isIdle) return [];
         const key = fits ? reported : OVERFLOW_KEY;
         const isKnown = known.has(key);
         const alert = known.get(key) ?? this.newAlert(author, key);

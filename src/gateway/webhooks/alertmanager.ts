@@ -25,7 +25,7 @@ import { inert } from './inert';
 import { literalUrl } from './literal';
 
 /** The maximum number of alert names that get their own card, which is the servers' limit per sender. The rest go to the summary card. */
-const MAX_NAMES_WITH_CARDS = 50;
+export const MAX_NAMES_WITH_CARDS = 50;
 /** The approximate encoded size of an alert in a command, without its key and label. */
 const EVENT_BYTES = 32;
 /** A command may always hold this many bytes of alerts, even if the configured message size is very small. */
@@ -40,6 +40,11 @@ const MAX_NOTES = 256;
 /** Match Grafana's default title and message, which only repeat the alerts. */
 const DEFAULT_TITLE = /^\[(?:FIRING:\d|RESOLVED).*/s;
 const DEFAULT_MESSAGE = /^\s*\*\*(?:Firing|Resolved)\*\*\s+Value:.*/s;
+/** The names of the alerts that Grafana sends in place of a rule's own, and the start of their summaries. */
+const QUERY_PROBLEMS = new Map<unknown, string>([
+  ['DatasourceNoData', 'No data for'],
+  ['DatasourceError', 'Query error in'],
+]);
 
 type Texts = ReadonlyMap<string, string>;
 
@@ -56,16 +61,25 @@ export function hasAlerts({ alerts }: Fields): boolean {
   return listOf(alerts).some(isAlert);
 }
 
-function isAlert(value: unknown): boolean {
+export function isAlert(value: unknown): boolean {
   return Boolean(fieldsOf(value).labels);
 }
 
+/** What a payload lacks because its request was too large (storm.ts). */
+export interface Omitted {
+  /** The keys of resolved alerts. */
+  readonly resolved: readonly string[];
+  /** The label of the alert that stands for the missing firing ones; '' if none is missing. */
+  readonly label: string;
+}
+
 /** Converts an Alertmanager or Grafana payload to alert reports. @returns the reports, the most important first */
-export function* readAlerts(sent: Fields, textBytes: number): Steps<readonly AlertReport[]> {
+export function* readAlerts(sent: Fields, textBytes: number, omitted?: Omitted): Steps<readonly AlertReport[]> {
   const { groupKey, truncatedAlerts, externalURL, title, message } = sent;
   const payload = fieldsOf(truncateJson({ truncatedAlerts, externalURL, title, message }, []).value);
   const group = hashOf(stringOf(groupKey));
-  const leftOut = Number(stringOf(payload.truncatedAlerts)) || 0;
+  const truncated = Number(stringOf(payload.truncatedAlerts));
+  const leftOut = omitted?.label || (truncated > 0 ? `${truncated} more, which the monitor left out` : '');
   const all: Alert[] = [];
   for (const one of listOf(sent.alerts).filter(isAlert)) {
     all.push(alertOf(fieldsOf(one)));
@@ -87,37 +101,51 @@ export function* readAlerts(sent: Fields, textBytes: number): Steps<readonly Ale
     const card = cardOf(name, alerts, payload, textBytes);
     reports.push({ card, cardKey, alerts: [...events, truncationOf(cardKey, events, leftOut)] });
   }
+  for (const key of omitted?.resolved ?? []) others.push({ key, state: 'resolved', severity: 'info', label: '' });
   return [...reports, { alerts: others }].flatMap((one) => split({ ...one, urgent: false }, textBytes));
 }
 
-/** Parses one alert. Its key, state, severity and times come from the untruncated input, so that no size limit can change them. */
-function alertOf(sent: Fields): Alert {
+/** Reads an alert's key, state, severity and times. They come from the untruncated input, so that no size limit can change them. */
+export function eventOf(sent: Fields): AlertEvent {
   const label = (name: string) => stringOf(fieldsOf(sent.labels)[name]).trim();
   const allLabels = () =>
     Object.keys(fieldsOf(sent.labels))
       .sort()
       .map((name) => [name, label(name)])
       .filter(([, value]) => value !== '');
-  const event = {
+  return {
     key: stringOf(sent.fingerprint) ? alertKeyOf(stringOf(sent.fingerprint)) : hashOf(allLabels()),
     state: sent.status === 'resolved' ? 'resolved' : 'firing',
     severity: severityOf(label('severity') || label('priority')),
     label: '',
     startsAt: timeOf(sent.startsAt),
     endsAt: timeOf(sent.endsAt),
-  } as const;
+  };
+}
+
+function alertOf(sent: Fields): Alert {
   const { generatorURL, silenceURL, dashboardURL, panelURL, imageURL } = sent;
   const labels = truncateJson(sent.labels, FIRST_LABELS);
   const annotations = truncateJson(sent.annotations, FIRST_ANNOTATIONS);
   const values = truncateJson({ values: sent.values }, []);
   return {
-    event,
+    event: eventOf(sent),
     links: { generatorURL, silenceURL, dashboardURL, panelURL, imageURL },
     // Collapse white space, because a line break in a label's value could fake another label.
     labels: new Map(textsOf(labels.value).map(([name, value]) => [name, value.replace(/\s+/g, ' ')])),
-    annotations: new Map([...textsOf(annotations.value), ...textsOf(values.value)]),
+    annotations: withQueryProblem(labels.value, new Map([...textsOf(annotations.value), ...textsOf(values.value)])),
     isCut: labels.isCut || annotations.isCut || values.isCut,
   };
+}
+
+/** If Grafana could not evaluate a rule, says so in the summary. The rule's own texts describe a condition that may not be true. */
+function withQueryProblem(labels: unknown, annotations: Texts): Texts {
+  const { alertname, rulename } = fieldsOf(labels);
+  const problem = QUERY_PROBLEMS.get(alertname);
+  if (!problem) return annotations;
+  const renamed = (name: string) => (name === 'summary' || name === 'description' ? `the rule's ${name}` : name);
+  const summary = `${problem} ${stringOf(rulename) ? `the rule "${stringOf(rulename)}"` : 'a rule'}`;
+  return new Map([['summary', summary], ...Array.from(annotations, ([name, text]) => [renamed(name), text] as const)]);
 }
 
 function textsOf(value: unknown): readonly (readonly [name: string, text: string])[] {
@@ -233,16 +261,15 @@ function silenceOf(labels: Texts, { externalURL }: Fields): string {
 }
 
 /**
- * A pseudo-alert that says how many alerts Alertmanager has omitted because of its `max_alerts`. The count cannot simply be text on the
+ * A pseudo-alert that says how many alerts are missing, because of `max_alerts` or the request's size. The count cannot be text on the
  * card, because the servers update a card only when one of its alerts changes. If nothing was omitted, the pseudo-alert is reported as
  * resolved, which the servers ignore unless it was firing.
  */
-function truncationOf(cardKey: string, alerts: readonly AlertEvent[], count: number): AlertEvent {
+function truncationOf(cardKey: string, alerts: readonly AlertEvent[], label: string): AlertEvent {
   const { state, severity } = alerts[0] as AlertEvent;
   const key = `${cardKey} truncated`;
-  if (count > 0 && state === 'firing')
-    return { key, state, severity, label: `${count} more, which the monitor left out` };
-  return { key, state: 'resolved', severity, label: 'the monitor leaves out no more alerts' };
+  if (label && state === 'firing') return { key, state, severity, label };
+  return { key, state: 'resolved', severity, label: 'no more alerts are left out' };
 }
 
 /** Splits a large report into several. Each has at most half the message size limit in alerts, so that it fits a request with its card. */

@@ -13,8 +13,8 @@ const STATES = new Map<unknown, AlertEvent['state']>([
   ['acknowledge', 'acknowledged'],
   ['resolve', 'resolved'],
 ]);
-/** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
-const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
+/** Matches the state that Alertmanager, Grafana and Uptime Kuma put before a summary. It would stay on the card after the alert has ended. */
+const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED|Uptime Kuma Monitor \S+ (?:Down|Up))\] /;
 
 /**
  * Converts a PagerDuty event to an alert report.

@@ -18,8 +18,10 @@ import { finished, hasFrame, shortened, TRUNCATION_NOTE, tidied, withoutLeadingN
 import { type CodeHostEvent, hostEventCard, hostEventOf, isHostPayload } from './code-hosts';
 import { isForSlack, isUrgent, jsonCards, TEXT_FIELDS } from './formats';
 import { inert } from './inert';
+import { readEvent } from './pagerduty';
 import { BROADCAST_SIGN, marked, PARSING_FIELDS, trimMarks } from './plain-text';
 import { slackCards } from './slack-cards';
+import { kumaEventOf, kumaNoticeOf } from './uptime-kuma';
 
 /** Matches inline code in the last line of a truncated text. It is removed: without its closing backtick, an `@` in it would notify. */
 const CODE_IN_CUT_LINE = /(?<![^\n])([^`\n]*)`[^\n]*(?=\n\[.*\]$)/;
@@ -53,7 +55,7 @@ export interface WebhookMessage {
 }
 
 /** What a request's headers say about the program that has sent it. */
-interface Sender {
+export interface Sender {
   /** The event's name and origin, if the sender is GitHub, Gitea or GitLab. */
   readonly event?: CodeHostEvent | undefined;
   /** Whether the sender is Alertmanager or Grafana. Their messages contain untrusted alert labels in any format, and are escaped. */
@@ -161,6 +163,9 @@ function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxByt
   // Refuse a PagerDuty event that was sent to a webhook's URL. Posted as text, it would show its secret `routing_key` to the room.
   if ('routing_key' in fields && 'event_action' in fields) fail('bad-request', MISDIRECTED_EVENT);
   if (hasAlerts(fields)) return { text: '', kind: 'message', reports: readAlerts(fields, maxBytes) };
+  // In a form, Uptime Kuma puts its JSON into the field `data`.
+  const event = kumaEventOf(typeof fields.data === 'string' ? fieldsOf(parseJson(fields.data)) : fields);
+  if (event) return kumaMessageOf(event, maxBytes);
   const { value, isCut } = truncateJson(content, [...PARSING_FIELDS, ...TEXT_FIELDS]);
   const cardsOf = format === 'monitor' ? monitorCards : jsonCards;
   const sent = tidied(format === 'text' ? [{ text: value as string }] : cardsOf(value));
@@ -173,6 +178,15 @@ function messageOf(content: unknown, format: 'text' | 'json' | 'monitor', maxByt
   const kept = mustShorten ? shortened(cards, freeBytes, (cut) => !isLongerThan(textOfCards(cut), freeBytes)) : cards;
   const text = cards.length > 0 ? trim(truncateText(textOfCards(kept), maxBytes, isCut || mustShorten)) : '';
   return { text: text.trim() && text, kind, cards: isCut ? undefined : finished(cards, maxBytes, trim) };
+}
+
+function kumaMessageOf(event: Fields, maxBytes: number): WebhookMessage {
+  function* reports(): Steps<readonly AlertReport[]> {
+    yield;
+    return [readEvent(event, '', maxBytes).report];
+  }
+  const notice = kumaNoticeOf(event, maxBytes);
+  return notice ? { text: notice, kind: 'message' } : { text: '', kind: 'message', reports: reports() };
 }
 
 /** Converts a monitor's message in Slack's or Discord's format to escaped cards. Only `pretext` can mention people (ADR 95). */

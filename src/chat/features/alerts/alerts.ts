@@ -19,6 +19,7 @@ import { groupNamed, groupNumbered } from '../../state/user-groups';
 import {
   ALERT_REPORT,
   type AlertReport,
+  HEARTBEAT_KEY,
   highestSeverity,
   SEVERITIES,
   Severity,
@@ -38,8 +39,17 @@ import { setAlertGroup } from '../on-call/paging';
 import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
 import { byImportance, updateCard } from './card-messages';
-import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
+import {
+  expectHeartbeat,
+  Heartbeats,
+  isLookDue,
+  jobFailed,
+  lookAtHeartbeats,
+  MAX_HEARTBEATS,
+  takeSuccess,
+} from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
+import { onRequestAccepted, RefusedRequests, reportRefusal } from './refused-requests';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
 import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
 
@@ -53,6 +63,7 @@ const report = command('alert', { room: nameOrId, ...ALERT_REPORT }, (request, {
   if (isConversation(key)) return refuse('alerts-need-room');
   const refusal = refuseAlertsIn(state, state.editRoom(key), actor) ?? refuseOneMoreRoom(state, person, key);
   if (refusal) return refusal;
+  onRequestAccepted(application, person.number);
   applyReport(application, author, key, sent, request.resolved[0]);
 }).publish('report that alerts fire or are resolved; each key has one card, and a repetition posts nothing');
 
@@ -142,10 +153,14 @@ function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, second
 }
 
 /**
- * A webhook's request without a body. It is refused as empty, unless the webhook expects heartbeats; then
- * `takeHeartbeat` handles it instead.
+ * A webhook's request without a body. It is refused as empty, unless it ends a job's failure. If the webhook expects
+ * heartbeats, `takeHeartbeat` handles it instead.
  */
-const heartbeat = command('heartbeat', {}, (): Result => refuse('empty-text', 'message'));
+const heartbeat = command(
+  'heartbeat',
+  {},
+  ({ application, person }): Result => (takeSuccess(application, person) ? undefined : refuse('empty-text', 'message')),
+);
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
@@ -303,12 +318,12 @@ function runTimedWork(application: Application): void {
 }
 
 export const alerts = feature({
-  commands: [report, resolve, setGroup, setHeartbeat, heartbeat, testAlert],
+  commands: [report, resolve, setGroup, setHeartbeat, heartbeat, testAlert, jobFailed, reportRefusal],
   queries: [alertList, cardList, settings],
-  tables: [Alerts, AlertCards, AlertGroups, Heartbeats],
+  tables: [Alerts, AlertCards, AlertGroups, Heartbeats, RefusedRequests],
   access: {
     guests: ['resolve-alert', 'alerts', 'alert-cards'],
-    webhooks: ['alert', 'heartbeat', 'test-alert'],
+    webhooks: ['alert', 'heartbeat', 'test-alert', 'job-failed', 'report-refusal'],
     accounts: ['set-alert-group', 'set-heartbeat'],
   },
   timedWork: {

@@ -1,14 +1,15 @@
 /**
- * Heartbeats: a webhook expects a request at an interval, and an alert fires if none comes (ADR 85).
+ * Heartbeats: a webhook expects a request at an interval, and an alert fires if none comes (ADR 85). A job that reports
+ * a failure fires the same alert at once (ADR 106).
  *
  * A request cannot arrive while the chat is down, which must not fire the alert, and the log does not record outages. So a
  * sweep checks each waiting heartbeat about twice a minute, and a longer gap between two checks is taken for an outage.
  */
 
 import { formatDuration } from '../../../lib/format';
-import { count, countFrom, flag, type Of, record } from '../../../lib/schema';
+import { count, countFrom, countTo, flag, type Of, optional, record, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import type { Now } from '../../rules/feature';
+import { command, type Now, type Result } from '../../rules/feature';
 import { refuseAlertsIn } from '../../rules/paging-rights';
 import { roomOf } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
@@ -17,12 +18,15 @@ import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { asPerson } from '../../values/actor';
-import { alertKey } from '../../values/alerts';
+import { alertKey, HEARTBEAT_KEY } from '../../values/alerts';
+import { maxCardBytes, refuseCards } from '../../values/cards';
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { PersonKey, withoutCommand } from '../../values/ids';
 import { MAX_HEARTBEAT_SECONDS, MINUTE_MS } from '../../values/limits';
 import { type Refusal, refuse } from '../../values/refusals';
-import { applyReport } from './reports';
+import { shorten } from '../../values/text';
+import { onRequestAccepted } from './refused-requests';
+import { applyReport, refuseOneMoreRoom } from './reports';
 
 export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
 /**
@@ -33,8 +37,6 @@ const LOOK_MS = 25_000;
 const OUTAGE_MS = 45_000;
 /** An overdue heartbeat reports its alert again after each further interval, but at least this often. */
 const MAX_REPEAT_MS = 30 * MINUTE_MS;
-/** The key of the alert that a heartbeat fires. */
-export const HEARTBEAT_KEY = 'synod-heartbeat';
 
 const Heartbeat = record({
   key: PersonKey,
@@ -108,9 +110,49 @@ export function takeHeartbeat(application: Application, sender: PersonKey, { ale
   // died.
   const isAlive = !alerts || alerts.some((one) => one.state === 'firing');
   const { seconds } = state.table(Heartbeats).get(sender) as Heartbeat;
-  if (isAlive && !refusal) expectHeartbeat(application, webhook, seconds, time);
-  return refusal;
+  if (!isAlive || refusal) return refusal;
+  expectHeartbeat(application, webhook, seconds, time);
+  takeSuccess(application, webhook);
+  onRequestAccepted(application, webhook.number);
 }
+
+/** Resolves the alert about a job's failure. @returns whether there was one */
+export function takeSuccess(application: Application, webhook: Person): boolean {
+  const { state } = application;
+  const room = roomOf(state, webhook, '');
+  if (!room || !state.isEnabled(VERSION_0_6)) return false;
+  if (state.table(Alerts).get(alertKey(webhook.number, room.key, HEARTBEAT_KEY))?.state !== 'firing') return false;
+  const alerts = [{ key: HEARTBEAT_KEY, state: 'resolved', severity: 'critical', label: '' }] as const;
+  applyReport(application, withoutCommand(webhook.nick, webhook.number), room.key, { alerts, urgent: false });
+  return true;
+}
+
+/** `output` is the end of what the job has written, which the gateway has escaped. */
+const FAILURE = { exitStatus: optional(countTo(255)), output: text };
+
+const fail = command('job-failed', FAILURE, (request, { exitStatus, output }): Result => {
+  const { application, state, person, actor, author } = request;
+  if (person.role !== 'webhook') return refuse('only-webhooks');
+  const room = roomOf(state, person, '');
+  if (!room) return refuse('not-in-room', '');
+  const halfOf = (whole: string) => shorten(whole, maxCardBytes(state.limits) / 2 - 1);
+  const title = `${person.nick} has failed${exitStatus ? ` with exit status ${exitStatus}` : ''}`;
+  const card = { title: halfOf(title), ...(output && { text: halfOf(output) }) };
+  const refusal =
+    refuseAlertsIn(state, room, actor) ??
+    refuseOneMoreRoom(state, person, room.key) ??
+    refuseCards([card], state.limits);
+  if (refusal) return refusal;
+  // The job has run, so "No heartbeat" must not replace its output before another interval has passed.
+  const heartbeat = state.table(Heartbeats).get(person.key);
+  const dueAt = application.monotonicTime + 1000 * (heartbeat?.seconds ?? 0);
+  if (heartbeat) state.table(Heartbeats).put({ ...heartbeat, dueAt, isRestarted: false, isOverdue: false });
+  onRequestAccepted(application, person.number);
+  const alerts = [{ key: HEARTBEAT_KEY, state: 'firing', severity: 'critical', label: '' }] as const;
+  applyReport(application, author, room.key, { alerts, card, urgent: false });
+});
+
+export const jobFailed = { ...fail, since: VERSION_0_6 };
 
 /** Fires or resolves the alert about a missing heartbeat. @returns false if the webhook cannot post now */
 function report(application: Application, { key, seconds }: Heartbeat, alertState: 'firing' | 'resolved'): boolean {

@@ -15,6 +15,7 @@ import { type Mark, retentionOf } from '../../state/retention';
 import { listenersOf, type Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type MessageId, messageKey } from '../../state/table';
+import { HEARTBEAT_KEY } from '../../values/alerts';
 import type { Card } from '../../values/cards';
 import { VERSION_0_5 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
@@ -26,7 +27,6 @@ import { review } from '../on-call/escalation';
 import { moveEscalation } from '../on-call/urgent';
 import { movePages } from '../outbox/queue';
 import { DELETED_CONTENT, EXPIRED_CONTENT, postCard, SUMMARY_CONTENT } from './card-messages';
-import { HEARTBEAT_KEY } from './heartbeats';
 
 /**
  * If a room's retention limit is shorter than this, expired alert cards and unacknowledged urgent messages are not

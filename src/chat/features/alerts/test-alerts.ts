@@ -15,6 +15,7 @@ import { refuse } from '../../values/refusals';
 import { whyUnableToReport } from '../on-call/coverage';
 import { refuseOperator, visibleWebhook } from '../on-call/paging';
 import { allowanceOf, useAllowance } from '../on-call/urgent-state';
+import { onRequestAccepted } from './refused-requests';
 import { applyReport, refuseOneMoreRoom } from './reports';
 
 const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request, { nick }): Result => {
@@ -32,6 +33,7 @@ const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request
   const { allowance, sentAt } = allowanceOf(state, person.key, application.monotonicTime);
   if (sentAt.length >= allowance) return refuse('too-many-test-alerts', allowance);
   useAllowance(state, person.key, application.monotonicTime);
+  onRequestAccepted(application, number);
   // Each test pages, also if the last one has just been resolved.
   if (!state.table(TrackedAlerts).get(alertKey(number, room, TEST_KEY))?.isFiring)
     state.table(TrackedAlerts).delete(alertKey(number, room, TEST_KEY));

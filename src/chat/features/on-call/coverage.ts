@@ -27,6 +27,7 @@ import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MINUTE_MS } from '../../values/limits';
+import { openRefusalOf } from '../alerts/refused-requests';
 import { type ContactMethod, channelOf, rulesOf } from '../outbox/contact-methods';
 import { confirmedMethodsOf } from '../outbox/pager-state';
 import { contactMethodProblem, noSenderFor, senderOf } from '../outbox/senders';
@@ -36,6 +37,8 @@ const MAX_GAPS = 32;
 const MAX_NAMED = 3;
 /** For rate limiting, computing one webhook's coverage costs as much as scanning this many table entries. */
 const ENTRIES_PER_WEBHOOK = 16;
+/** The HTTP status for a GET request to a webhook that expects no heartbeats. */
+const WRONG_METHOD = 405;
 
 /** Somebody who is meant to be paged. Without an `obstacle`, a page would reach a contact method of theirs. */
 export interface Recipient {
@@ -152,6 +155,14 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   }
   const chains = rooms.map((room) => levelsOf(state, group, room, isTrusted));
   const unreachable = chains.find((levels) => !levels.some(reachesSomebody));
+  const account = state.personNumbered(author);
+  const refused = openRefusalOf(state, author);
+  if (account && refused && !unreachable) {
+    // A member who owns the webhook must not page the admins with a bad request, nor must a browser that opens its URL.
+    const isProblem = state.isAdmin(account.inviter) && refused.status !== WRONG_METHOD;
+    const advice = `correct its sender as its owner was told; this ends ten minutes after the last refusal, once an alert or /webhook test ${sender} has got through`;
+    return gap(`requests to ${sender} were refused with the status ${refused.status}`, advice, isProblem);
+  }
   if (isTrusted && !unreachable && snooze && snooze.until - snooze.since > DAY_MS) {
     const who = senderName(state, snooze.person);
     const text = `the alerts of ${sender} page nobody, because ${who} has snoozed them for more than a day`;
@@ -166,7 +177,6 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
     const text = `the pages of ${sender} reach ${whom}: ${reasons.join(', ') || 'the group is empty'}`;
     return gap(text, 'put somebody on call who has a pager, push notifications or e-mail', unreachable !== undefined);
   }
-  const account = state.personNumbered(author);
   if (account && hasUnusedRenewal(state, account)) {
     const text = `the ${secretOf(account)} of ${sender} was renewed, and no request has used the new one`;
     return gap(text, 'give it to the monitor, and let that send an alert');

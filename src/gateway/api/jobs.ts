@@ -1,0 +1,57 @@
+/** The requests with which a job reports its result, by the convention of Healthchecks (ADR 106). */
+
+import type { PlainCommand } from '../../chat/api/commands';
+import { type AlertEvent, HEARTBEAT_KEY } from '../../chat/values/alerts';
+import type { AckEvent, ErrorEvent } from '../../client/session/events';
+import type { Caller } from '../http/callers';
+import { MAX_WEBHOOK_BYTES, readBody } from '../http/input';
+import type { PendingRequest } from '../http/requests';
+import { orThrow } from '../http/responses';
+import { endOfOutput } from '../webhooks/job-output';
+
+const UNREADABLE = "The job's output was too large, or could not be read.";
+
+/** The job's alert as a report. It is not posted, but lets the gateway page for a failure while it reaches no majority. */
+function jobAlert(state: AlertEvent['state']): PlainCommand {
+  const alerts = [{ key: HEARTBEAT_KEY, state, severity: 'critical', label: '' }] as const;
+  return { type: 'alert', room: '', alerts, card: { title: 'A job has failed' }, urgent: false };
+}
+
+/** Fires the job's alert. A body that cannot be read must not hide the failure. @throws HttpError */
+export async function postFailure(request: PendingRequest, caller: Caller, exitStatus?: number): Promise<AckEvent> {
+  const { stateForParsing: state, connection } = caller;
+  const body = await readBody(request, caller, MAX_WEBHOOK_BYTES, () => caller.joinLine(request), state).catch(
+    async () => {
+      request.throwIfAborted();
+      await caller.until(state, request);
+      return Buffer.from(UNREADABLE);
+    },
+  );
+  const output = await caller.parse(request, () => endOfOutput(body, connection.limits.textBytes));
+  const command = { type: 'job-failed', exitStatus, output } as const;
+  return caller.withAlerts(request, [jobAlert('firing')], () => postInLine(request, caller, command).then(orThrow));
+}
+
+/**
+ * Counts a request as a heartbeat, which also ends a job's failure.
+ * @returns undefined if the webhook expects no heartbeats, and no failure was open
+ * @throws HttpError
+ */
+export function postSuccess(request: PendingRequest, caller: Caller): Promise<AckEvent | undefined> {
+  return caller.withAlerts(request, [jobAlert('resolved')], async () => {
+    const outcome = await postInLine(request, caller, { type: 'heartbeat' });
+    return outcome.type === 'error' && outcome.code === 'bad-text' ? undefined : orThrow(outcome);
+  });
+}
+
+async function postInLine(
+  request: PendingRequest,
+  caller: Caller,
+  command: PlainCommand,
+): Promise<AckEvent | ErrorEvent> {
+  await caller.waitInLine(request);
+  request.markSubmitted();
+  const outcome = caller.session.post(command);
+  caller.leaveLine(request);
+  return outcome;
+}

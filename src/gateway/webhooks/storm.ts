@@ -1,0 +1,136 @@
+/**
+ * Reads a payload of Alertmanager or Grafana that is too large to hold, chunk by chunk and in bounded memory (ADR 106). It keeps the
+ * alerts that matter most, and counts the others. Pure.
+ */
+
+import { JSONParser } from '@streamparser/json';
+import { type AlertReport, MAX_ALERTS, SEVERITIES } from '../../chat/values/alerts';
+import { type Fields, fieldsOf, stringOf } from '../../client/text/slack/json';
+import { setBounded } from '../../lib/bounded-map';
+import type { Steps } from '../http/pacer';
+import { eventOf, isAlert, MAX_NAMES_WITH_CARDS, readAlerts } from './alertmanager';
+import { alertKeyOf } from './alerts';
+
+/** How much of a payload is read, after decompression. */
+const MAX_STORM_BYTES = 256 * 1024 * 1024;
+/** Reading ends at an alert or another value of this size, because the parser holds a value until it is complete. */
+const MAX_VALUE_BYTES = 256 * 1024;
+/** How many alerts are kept with their texts. That leaves rows for the other alerts of the webhook's owner. */
+const MAX_STORM_ALERTS = 6000;
+const ALERTS_UNITS = 4 * 1024 * 1024;
+/** More keys of resolved alerts are kept than the servers have rows for, because it is unknown which of them have a row. */
+const MAX_RESOLVED_KEYS = 4 * MAX_ALERTS.ofOne;
+const KEYS_UNITS = 1024 * 1024;
+const MAX_COUNTED_NAMES = 1000;
+const FIELDS = ['groupKey', 'truncatedAlerts', 'externalURL', 'title'];
+
+/** An alert as JSON, or its key. `severity` is an index of `SEVERITIES`, and `place` counts the earlier alerts of its kind. */
+interface Ranked {
+  readonly text: string;
+  readonly severity: number;
+  readonly place: number;
+}
+
+/** Keeps the most severe alerts. Within a severity the names take turns, so that one name's flood displaces no other name. */
+class Shortlist {
+  private items: Ranked[] = [];
+  private units = 0;
+
+  constructor(
+    private readonly maxItems: number,
+    private readonly maxUnits: number,
+  ) {}
+
+  add(item: Ranked): void {
+    this.items.push(item);
+    this.units += item.text.length;
+    // The list may exceed its limits by a quarter, so that it is sorted rarely.
+    if (Math.max(this.items.length / this.maxItems, this.units / this.maxUnits) > 1.25) this.best();
+  }
+
+  best(): readonly string[] {
+    this.items.sort((a, b) => b.severity - a.severity || a.place - b.place).splice(this.maxItems);
+    this.units = this.items.reduce((sum, { text }) => sum + text.length, 0);
+    while (this.units > this.maxUnits) this.units -= (this.items.pop() as Ranked).text.length;
+    return this.items.map(({ text }) => text);
+  }
+}
+
+export class Storm {
+  private readonly parser = new JSONParser({
+    paths: ['$.alerts.*', ...FIELDS.map((name) => `$.${name}`)],
+    keepStack: false,
+  });
+  private readonly fields: Record<string, string> = {};
+  private readonly firing = new Shortlist(MAX_STORM_ALERTS, ALERTS_UNITS);
+  private readonly resolved = new Shortlist(MAX_RESOLVED_KEYS, KEYS_UNITS);
+  /** The first resolved alert of each name is kept whole, because its card needs a report in order to stop counting omitted alerts. */
+  private readonly firstResolved = new Shortlist(MAX_NAMES_WITH_CARDS, MAX_VALUE_BYTES);
+  /** How many alerts have come with each state, severity and name. */
+  private readonly counts = new Map<string, number>();
+  private firingCount = 0;
+  private bytes = 0;
+  private bytesAtLastValue = 0;
+  /** Whether the list of alerts was read to its end. Grafana's long `message` after it need not be. */
+  private isComplete = false;
+
+  constructor() {
+    this.parser.onEnd = () => {
+      this.isComplete = true;
+    };
+    this.parser.onValue = ({ key, value, stack }) => {
+      this.bytesAtLastValue = this.bytes;
+      if (stack.length > 1) return isAlert(value) ? this.add(fieldsOf(value)) : undefined;
+      this.fields[key as string] = stringOf(value);
+      this.isComplete = this.hasAlerts;
+    };
+  }
+
+  get hasAlerts(): boolean {
+    return this.counts.size > 0;
+  }
+
+  /** Reads the next chunk. @returns whether to go on, which is false at a limit and after invalid JSON */
+  write(chunk: Uint8Array): boolean {
+    this.bytes += chunk.length;
+    try {
+      this.parser.write(chunk);
+    } catch {
+      return false;
+    }
+    return this.bytes < MAX_STORM_BYTES && this.bytes - this.bytesAtLastValue < MAX_VALUE_BYTES;
+  }
+
+  /** Converts what was kept to alert reports. */
+  *reports(textBytes: number): Steps<readonly AlertReport[]> {
+    const alerts: Fields[] = [];
+    const firing = this.firing.best();
+    for (const text of [...firing, ...this.firstResolved.best()]) {
+      alerts.push(JSON.parse(text));
+      yield;
+    }
+    const dropped = this.firingCount - firing.length;
+    const count = dropped + (Number(this.fields.truncatedAlerts) || 0);
+    const counted = dropped > 0 ? `${count} more, for which the request was too large` : '';
+    const label = this.isComplete ? counted : `${counted || 'more'}; the end of the request could not be read`;
+    return yield* readAlerts({ ...this.fields, alerts }, textBytes, { resolved: this.resolved.best(), label });
+  }
+
+  private add(alert: Fields): void {
+    const { key, state, severity: name } = eventOf(alert);
+    const kind = alertKeyOf(`${state} ${name} ${stringOf(fieldsOf(alert.labels).alertname)}`);
+    const place = this.counts.get(kind) ?? 0;
+    setBounded(this.counts, kind, place + 1, MAX_COUNTED_NAMES);
+    const severity = SEVERITIES.indexOf(name);
+    if (state === 'resolved') {
+      this.resolved.add({ text: key, severity, place });
+      if (place === 0) this.firstResolved.add({ text: JSON.stringify(alert), severity, place });
+      return;
+    }
+    // Links are most of an alert's size, and a card has only those of its first alert.
+    const { labels, annotations, values, startsAt, fingerprint } = alert;
+    const kept = place === 0 ? alert : { labels, annotations, values, startsAt, fingerprint };
+    this.firing.add({ text: JSON.stringify(kept), severity, place });
+    this.firingCount += 1;
+  }
+}
