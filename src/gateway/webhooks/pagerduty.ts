@@ -13,8 +13,8 @@ const STATES = new Map<unknown, AlertEvent['state']>([
   ['acknowledge', 'acknowledged'],
   ['resolve', 'resolved'],
 ]);
-/** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
-const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
+/** Matches the state that Alertmanager, Grafana and Uptime Kuma put before a summary. It would stay on the card after the alert has ended. */
+const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED|Uptime Kuma Monitor \S+ (?:Down|Up))\] /;
 
 /**
  * Converts a PagerDuty event to an alert report.
@@ -40,7 +40,7 @@ export function readEvent(event: Fields, newKey: string, textBytes: number): { r
 function isFromAlertmanager({ client, payload }: Fields): boolean {
   const { summary, custom_details: details } = fieldsOf(payload);
   const isNamed = /alertmanager|grafana/i.test(stringOf(client));
-  return isNamed || STATE_PREFIX.test(stringOf(summary)) || 'num_firing' in fieldsOf(details);
+  return isNamed || stringOf(summary).startsWith('[FIRING:') || 'num_firing' in fieldsOf(details);
 }
 
 function cardOf(summary: string, event: Fields, textBytes: number): Card {

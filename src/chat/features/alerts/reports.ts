@@ -279,7 +279,9 @@ class ReportReader {
       const [card] = this.state.table(AlertCards).ofMessage({ room: this.room, index });
       if (!card || this.touched.has(index)) continue;
       const content = (card.cardKey !== SUMMARY && this.report.card) || card.content;
-      const novelties = [noveltyOf(wordingOf(content), wordingOf(card.content)), ...this.takeLabels(card)];
+      const [text, earlier] = [wordingOf(content), wordingOf(card.content)];
+      const ofText = text === earlier ? undefined : (noveltyOf(text, earlier) ?? 'values');
+      const novelties = [ofText, ...this.takeLabels(card)];
       const novelty = novelties.includes('words') ? 'words' : novelties.find(Boolean);
       if (!novelty) continue;
       if (noteTextChange(this.application, card, content, novelty)) this.touch(card).card = { ...card, content };

@@ -29,7 +29,7 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
   }),
   fault('a-warning-keeps-a-resolved-alert-paging', 8, `${ON_CALL}/ownership.ts`, {
     from: 'const severities = pagingSeverities(state, author, mentioned ?? earlier);',
-    to: 'const severities = wasWaiting ? SEVERITIES : pagingSeverities(state, author, mentioned ?? earlier);',
+    to: 'const severities = wasWaiting ? SEVERITIES.map((severity) => ({ severity, by: "unowned" })) : pagingSeverities(state, author, mentioned ?? earlier);',
   }),
   fault('somebody-outside-the-room-is-not-paged', 7, `${ON_CALL}/coverage.ts`, {
     from: '!person.rooms.has(room.key) && !mayBeAdded',
