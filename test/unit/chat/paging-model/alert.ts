@@ -4,6 +4,8 @@ import { MINUTE_MS } from './roster';
 
 /** An alert that returns within this time keeps its acknowledgement, or its escalation. */
 const RETURN_MS = 30 * MINUTE_MS;
+/** A report that follows the last one within this time is a copy of it. */
+const COPY_MS = 30_000;
 
 /** The model's time in milliseconds, and the number of inputs that it has seen. */
 export interface Moment {
@@ -16,6 +18,15 @@ export interface Answer {
   readonly nick: string;
   readonly at: number;
   readonly snoozedUntil?: number;
+  /** The expiry of an acknowledgement after which a report has come that may be a new outage. It then ends without a report. */
+  readonly doubtedUntil?: number | undefined;
+}
+
+/** What is known about the sender of a report, and the report's time on the wall clock. */
+export interface Source {
+  readonly alwaysPages: boolean;
+  readonly isSentOnce: boolean;
+  readonly wallMs: number;
 }
 
 export interface Owner extends Answer {
@@ -45,6 +56,8 @@ export interface Wait {
 export class Alert {
   isFiring = false;
   severity = 0;
+  alwaysPages = false;
+  private reportedAt = 0;
   /** The message index of its card. */
   index = 0;
   /** When it last began to fire. */
@@ -84,17 +97,24 @@ export class Alert {
    * @param isCertain false if the report may not have happened
    * @returns whether the report may be news
    */
-  report(reported: number, expiryMs: number, { now, step }: Moment, isCertain = true): boolean {
-    const severity = this.isFiring ? Math.max(this.severity, reported) : reported;
+  report(reported: number, expiryMs: number, { now, step }: Moment, isCertain = true, source?: Source): boolean {
+    const silentMs = this.isFiring && source?.isSentOnce ? source.wallMs - this.reportedAt : 0;
+    const isNewOutage = silentMs >= RETURN_MS;
+    if (source) Object.assign(this, { alwaysPages: source.alwaysPages, reportedAt: source.wallMs });
+    const doubted = ({ owner }: Possibility) =>
+      owner && !owner.snoozedUntil && (owner.doubtedUntil || Math.abs(silentMs) >= COPY_MS)
+        ? { owner: { ...owner, doubtedUntil: owner.at + expiryMs } }
+        : {};
+    const severity = this.isFiring && !isNewOutage ? Math.max(this.severity, reported) : reported;
     const isSame = ({ owner, keptUntil = Number.POSITIVE_INFINITY }: Possibility) =>
       now < keptUntil &&
       severity <= (owner ?? this).severity &&
-      (!owner || now < (owner.snoozedUntil ?? owner.at + expiryMs));
+      (!owner || now < (owner.snoozedUntil ?? (isNewOutage ? 0 : owner.at + expiryMs)));
     const isNews = !this.possibilities.every(isSame);
     if (!isCertain && this.mayBeUnowned) return false;
     this.update((one) => [
       ...(isCertain ? [] : [one]),
-      isSame(one) ? { ...one, keptUntil: undefined } : { raised: step },
+      isSame(one) ? { ...one, ...doubted(one), keptUntil: undefined } : { raised: step },
     ]);
     if (!this.isFiring) this.beganAt = now;
     this.isFiring = true;
@@ -105,7 +125,7 @@ export class Alert {
   end(now: number): void {
     if (!this.isFiring) return;
     this.isFiring = false;
-    this.update((one) => [{ ...one, keptUntil: Math.max(now + RETURN_MS, one.owner?.snoozedUntil ?? 0) }]);
+    this.update((one) => [{ ...one, ...(one.owner && { owner: { ...one.owner, doubtedUntil: undefined } }), keptUntil: Math.max(now + RETURN_MS, one.owner?.snoozedUntil ?? 0) }]);
   }
 
   /** Applies an acknowledgement or a snooze of what was shown at the step `seen`. Only a snooze replaces an owner. */

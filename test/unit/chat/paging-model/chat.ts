@@ -145,6 +145,7 @@ export class WatchedChat {
     this.apply();
     this.note(`the clocks are set by ${ms / MINUTE_MS} min`);
     this.world.jumpMs += ms;
+    this.model.setBackMs += Math.max(0, -ms);
     this.advance(Math.max(0, ms));
     this.model.onOutage();
     this.tick();
@@ -224,7 +225,7 @@ export class WatchedChat {
     const [author = 0, room = ''] = [state.personNamed(nick)?.number, state.roomNamed(String(command.room))?.key];
     const alert = state.table(Alerts).get(alertKey(author, room, command.alerts[0]?.key ?? ''));
     const isOnSummary = alert && state.table(AlertCards).ofMessage(alert)[0]?.cardKey === SUMMARY;
-    return isOnSummary ? { ...command, cardKey: SUMMARY_TITLE } : command;
+    return isOnSummary ? { ...command, cardKey: command.cardKey?.replace(/[^:]*$/, SUMMARY_TITLE) } : command;
   }
 
   /** Returns the key of an alert on a card, which a client would get from the query `alerts`. */

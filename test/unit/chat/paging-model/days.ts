@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../../../src/chat/api/commands';
-import { SEVERITIES, type Severity } from '../../../../src/chat/values/alerts';
+import { type Severity, THRESHOLDS } from '../../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { CHANNEL_NAMES, type ChannelName } from '../../../../src/chat/values/outbox';
 import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
@@ -19,6 +19,8 @@ const GROUPS = ['oncall', 'backup', 'chiefs'];
  */
 const MONITORS = { prometheus: 'ops', script: 'vault', cron: 'ops', hobby: 'ops' } as const;
 type Monitor = keyof typeof MONITORS;
+/** Two monitors use the Events API, and one of them is not known to repeat its alerts. */
+const MARKS: Partial<Record<Monitor, string>> = { script: 'page:', cron: 'page-once:' };
 const TRUSTED = ['prometheus', 'script', 'cron', 'watchdog'];
 const WEBHOOKS = [...TRUSTED, 'hobby'];
 const OWNERS: Readonly<Record<string, string>> = { cron: 'mia', hobby: 'olaf' };
@@ -74,7 +76,7 @@ class Team {
     for (const [nick, room] of [...Object.entries(MONITORS), ['watchdog', 'ops'], ['builds', 'ops']] as const) {
       chat.send(OWNERS[nick] ?? 'alice', { type: 'add-webhook', nick, room, renew: false, code: code(nick) });
       chat.enter(nick, nick === 'builds' ? 'unwatched' : 'webhook');
-      if (nick !== 'builds') this.admin({ type: 'set-alert-group', nick, group: 'oncall', severity: 'error' });
+      if (nick !== 'builds') this.admin({ type: 'set-alert-group', nick, group: 'oncall', severity: 'default' });
     }
     this.admin({ type: 'set-bot-budget', nick: 'hobby', own: false });
     if (heartbeatMinutes > 0) this.admin({ type: 'set-heartbeat', nick: 'watchdog', seconds: 60 * heartbeatMinutes });
@@ -141,7 +143,7 @@ class Team {
       { key, state: severity ? 'firing' : 'resolved', severity: severity ?? 'info', label: key },
     ] as const;
     const room = this.chat.nameOf(MONITORS[monitor]);
-    this.chat.send(monitor, { type: 'alert', room, alerts, card: { title }, cardKey: title, urgent: false });
+    this.chat.send(monitor, { type: 'alert', room, alerts, card: { title }, cardKey: (MARKS[monitor] ?? '') + title, urgent: false });
   }
 
   firingOf(monitor: Monitor): readonly (readonly [string, string])[] {
@@ -293,7 +295,7 @@ const STEPS: Readonly<Record<string, readonly [weight: number, play: (team: Team
   'set whom a webhook pages': [
     2,
     (team, pick) =>
-      team.admin({ type: 'set-alert-group', nick: pick(TRUSTED), group: pick(GROUPS), severity: pick(SEVERITIES) }),
+      team.admin({ type: 'set-alert-group', nick: pick(TRUSTED), group: pick(GROUPS), severity: pick(THRESHOLDS) }),
   ],
 
   'hand over': [

@@ -46,6 +46,8 @@ interface Heartbeat {
 }
 
 export class PagingModel {
+  /** By how much the wall clocks were set back. The silence between two reports is measured by them. */
+  setBackMs = 0;
   readonly roster = new Roster();
   private readonly clock = { now: 0, step: 0 };
   private readonly webhooks = new Map<unknown, Webhook>();
@@ -88,7 +90,7 @@ export class PagingModel {
   /** Call this whenever the chat runs its timed work, which ends snoozes. */
   onSweep(): void {
     const { now } = this.clock;
-    const isOver = ({ nick, snoozedUntil = now + 1 }: Answer) => snoozedUntil <= now || !this.roster.people.has(nick);
+    const isOver = ({ nick, doubtedUntil = now + 1, snoozedUntil = doubtedUntil }: Answer) => snoozedUntil <= now || !this.roster.people.has(nick);
     this.input(() => {
       for (const webhook of this.blocked) this.restartHeartbeat(webhook);
       for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
@@ -175,7 +177,8 @@ export class PagingModel {
     if (command.type === 'test-alert') webhook.fireTest();
     if (command.type === 'set-bot-budget') webhook.isTrusted = command.own;
     if (command.type === 'set-alert-group')
-      Object.assign(webhook, { group: command.group ?? '', threshold: SEVERITIES.indexOf(command.severity) });
+      Object.assign(webhook, {
+ group: command.group ?? '', threshold: SEVERITIES.indexOf(command.severity === 'default' ? 'error' : command.severity), isDefault: command.severity === 'default' });
     if (command.type === 'set-alert-expiry') webhook.expiryMs = command.minutes * MINUTE_MS;
     if (command.type === 'snooze-webhook' && (command.minutes > 0 || webhook.window))
       webhook.setWindow(
@@ -187,9 +190,12 @@ export class PagingModel {
     if (command.type === 'heartbeat' || command.type === 'set-alert-expiry') this.restartHeartbeat(webhook);
   }
 
-  private applyReport(webhook: Webhook, { alerts, cardKey = '' }: CommandOf<'alert'>): void {
+  private applyReport(webhook: Webhook, { alerts, cardKey: sent = '' }: CommandOf<'alert'>): void {
+    const [mark = ''] = /^page(-once)?:/.exec(sent) ?? [];
+    const source = { alwaysPages: mark !== '', isSentOnce: mark === 'page-once:', wallMs: this.clock.now - this.setBackMs };
+    const cardKey = sent.slice(mark.length);
     for (const { key, state, severity } of alerts) {
-      if (state === 'firing') webhook.report(key, cardKey, SEVERITIES.indexOf(severity));
+      if (state === 'firing') webhook.report(key, cardKey, SEVERITIES.indexOf(severity), true, source);
       else webhook.alerts.get(key)?.end(this.clock.now);
     }
   }
@@ -278,8 +284,9 @@ export class PagingModel {
   /** Call this when deletion or retention has removed messages. A card that must page is expected to have been replaced. */
   onDeleted(room: string, isDeleted: (index: number) => boolean): void {
     for (const webhook of [...this.webhooks.values()].filter((one) => one.room === this.roster.room(room)))
-      for (const [key, { index, isFiring, severity }] of webhook.alerts) {
-        const isReplaced = isFiring && webhook.isTrusted && webhook.group && severity >= webhook.threshold;
+      for (const [key, alert] of webhook.alerts) {
+        const { index, isFiring } = alert;
+        const isReplaced = isFiring && webhook.isTrusted && webhook.group && webhook.reachesThreshold(alert);
         if (!isDeleted(index) || isReplaced) continue;
         webhook.alerts.delete(key);
         this.restartHeartbeat(webhook);

@@ -59,6 +59,14 @@ export const pagingMutants: readonly (Mutant & { readonly seed: number })[] = [
     from: 'return channelProblem(state, channel) || refusal;',
     to: 'return channelProblem(state, channel);',
   }),
+  fault('a-warning-from-uptime-kuma-pages-nobody', 1, `${ON_CALL}/ownership.ts`, {
+    from: "isForAll || threshold === 'default'",
+    to: 'isForAll',
+  }),
+  fault('a-new-outage-hides-behind-an-old-acknowledgement', 1, `${ON_CALL}/ownership.ts`, {
+    from: "!(acknowledged && outage === 'new')",
+    to: 'true',
+  }),
   fault('a-link-covers-alerts-that-came-after-its-page', 3, `${ON_CALL}/pagers.ts`, {
     from: 'acknowledgeCard(application, person, card, revision,',
     to: 'acknowledgeCard(application, person, card, state.position,',

@@ -2,7 +2,7 @@
 
 import type { ChannelName } from '../../../../src/chat/values/outbox';
 import type { OpenAlertRow } from '../../../../src/chat/values/schedules';
-import { Alert, type Answer, type Moment, type Owner } from './alert';
+import { Alert, type Answer, type Moment, type Owner, type Source } from './alert';
 import { MINUTE_MS, type Person, type Room, type Roster } from './roster';
 
 const HOUR_MS = 60 * MINUTE_MS;
@@ -46,6 +46,8 @@ export class Webhook {
   /** The group that it pages, or ''. */
   group = '';
   threshold = 0;
+  /** Whether nobody has chosen the threshold, so that alerts of the Events API page below it too. */
+  isDefault = false;
   isTrusted = true;
   expiryMs = 4 * HOUR_MS;
   /** Its maintenance window. */
@@ -86,7 +88,7 @@ export class Webhook {
   /** The alerts for which a page is allowed. */
   get mayPage(): readonly Alert[] {
     if (!this.group || this.window) return [];
-    return this.all.filter((one) => one.isFiring && one.severity >= this.threshold && one.mayBeUnowned);
+    return this.all.filter((one) => one.isFiring && this.reachesThreshold(one) && one.mayBeUnowned);
   }
 
   /** The alerts for which a page is required. */
@@ -106,14 +108,18 @@ export class Webhook {
 
   // ---- Requests ---------------------------------------------------------------------------------------------------
 
-  report(key: string, cardKey: string, severity: number, isCertain = true): void {
+  reachesThreshold({ severity, alwaysPages }: Alert): boolean {
+    return severity >= this.threshold || (this.isDefault && alwaysPages);
+  }
+
+  report(key: string, cardKey: string, severity: number, isCertain = true, source?: Source): void {
     const alert = this.alerts.get(key) ?? new Alert(cardKey);
     const wasPaging = this.mayPage.some((one) => one.cardKey === cardKey && one.mayAwaitRepetition);
     this.alerts.set(key, alert);
     // In a storm, an alert may return on the summary card.
     alert.cardKey = cardKey;
     alert.index = this.indexes.get(cardKey) ?? 0;
-    if (alert.report(severity, this.expiryMs, this.clock, isCertain)) this.onNews(alert, wasPaging);
+    if (alert.report(severity, this.expiryMs, this.clock, isCertain, source)) this.onNews(alert, wasPaging);
   }
 
   /** Each test pages, also if the last one has just ended. */
@@ -339,7 +345,7 @@ export class Webhook {
       const answers = [...alerts.flatMap(({ owners }) => owners), ...(window ? [window] : [])];
       const isShown = (one: Answer) =>
         state === (one.snoozedUntil ? 'snoozed' : 'acknowledged') && (!owner || owner.nick === one.nick);
-      const isOwned = (one: Alert) => this.group && one.severity >= this.threshold && !one.mayBeUnowned;
+      const isOwned = (one: Alert) => this.group && this.reachesThreshold(one) && !one.mayBeUnowned;
       const mayPageThem = state === 'unowned' && (this.involved.has(nick) || this.allowed().includes(nick));
       const faults = {
         'nothing on it fires': firing.length === 0,
