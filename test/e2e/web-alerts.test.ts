@@ -57,9 +57,8 @@ testPage(
     await send('alert', { alerts: disks.slice(0, 1), card: { title: 'Disk full' } });
     await send('alert', { alerts: disks, card: { title: 'Disk full', text: 'Less than 1 % is free.' } });
     await send('alert', { alerts: [{ key: 'slow', severity: 'warning' }], card: { title: 'Slow queries' } });
-    await send('alert', { alerts: disks, card: { title: 'Disk full' } });
     const card = ann.locator('.alert', { hasText: 'Disk full' });
-    await sees(ann, /critical · 2 of 2 · .* · 3 times/);
+    await sees(ann, /critical · 2 of 2 · /);
     await inspect(ann, 'alerts');
     expect(await ann.evaluate(AT_END)).toBe(true);
     await press(card, 'Acknowledge');

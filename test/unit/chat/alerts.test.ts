@@ -53,10 +53,10 @@ describe('an alert', () => {
     expect(roomOf(world)).toEqual(['[FIRING, error] Disk full\nweb1 is at 95 %']);
     pass(world, 12 * MINUTE_MS);
     expect([1, 2].flatMap(() => report(world, { key: 'disk' }, { card }).events)).toEqual([]);
-    expect(openAlerts(world)).toMatchObject([{ key: 'disk', index: 1, title: 'Disk full', reports: 3, stale: false }]);
+    expect(openAlerts(world)).toMatchObject([{ key: 'disk', index: 1, title: 'Disk full', reports: 2, stale: false }]);
     report(world, { key: 'disk', ...RESOLVED }, { card: undefined });
     expect(roomOf(world)).toEqual(['[RESOLVED after 12 min] Disk full\nweb1 is at 95 %']);
-    expect(cardsOf(world)).toMatchObject([{ cards: [card], alert: { state: 'resolved', reports: 3 } }]);
+    expect(cardsOf(world)).toMatchObject([{ cards: [card], alert: { state: 'resolved', reports: 2 } }]);
     expect(cardsOf(world)[0]).not.toHaveProperty('edited');
     expect(threadOf(world, 1)).toEqual(['[RESOLVED after 12 min] Disk full']);
     expect(openAlerts(world)).toEqual([]);

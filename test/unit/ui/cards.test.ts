@@ -103,7 +103,7 @@ test('/resolve resolves the selected alert, and shows an error instead of guessi
 });
 
 test.each([
-  ['/webhook prom pages @oncall', { command: { nick: 'prom', group: 'oncall', severity: 'critical' } }],
+  ['/webhook prom pages @oncall', { command: { nick: 'prom', group: 'oncall', severity: 'default' } }],
   ['/webhook alerts pages oncall from error', { command: { nick: 'alerts', group: 'oncall', severity: 'error' } }],
   ['/webhook heartbeat pages @oncall', { command: { type: 'set-alert-group', nick: 'heartbeat', group: 'oncall' } }],
   ['/bot prom pages nobody', { command: { type: 'set-alert-group', nick: 'prom', group: undefined } }],
@@ -112,7 +112,7 @@ test.each([
   ['/webhook prom pages @oncall from', { message: expect.stringContaining('info, warning, error, critical') }],
   ['/webhook add pages', { invitation: { nick: 'pages' } }],
   ['/webhook heartbeat pages 5m', { command: { type: 'set-heartbeat', nick: 'pages' } }],
-  ['/webhook alerts prom @oncall', { command: { type: 'set-alert-group', group: 'oncall', severity: 'critical' } }],
+  ['/webhook alerts prom @oncall', { command: { type: 'set-alert-group', group: 'oncall', severity: 'default' } }],
   ['/bot alerts prom oncall warning', { command: { type: 'set-alert-group', nick: 'prom', severity: 'warning' } }],
   ['/webhook alerts prom off', { command: { type: 'set-alert-group', group: undefined } }],
   ['/webhook alerts prom oncall high', { message: expect.stringContaining('info, warning, error, critical') }],

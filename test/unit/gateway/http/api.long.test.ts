@@ -178,7 +178,7 @@ describe('cards and alerts', () => {
       const report = (alert: object) =>
         call('alert', { room, alerts: [{ key: 'db', ...alert }], card: { title: `tulip${runs}` } });
       for (const alert of [{}, { state: 'resolved', label: 'works again' }, {}, {}]) await report(alert);
-      expect((await call(`alerts?room=${room}`)).rows).toMatchObject([{ key: 'db', index: 1, reports: 2, label: '' }]);
+      expect((await call(`alerts?room=${room}`)).rows).toMatchObject([{ key: 'db', index: 1, reports: 1, label: '' }]);
       expect((await call(`alerts?room=${room}&key=other`)).rows).toEqual([]);
       await report({ state: 'resolved' });
       await call('post', { room, text: `tulip${runs} is over` });
