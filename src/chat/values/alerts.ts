@@ -51,7 +51,9 @@ export function reachesThreshold(threshold: Threshold, severity: Severity, isAlw
 
 /** Formats a threshold to follow "pages" or "pages @oncall". */
 export function formatThreshold(threshold: Threshold): string {
-  return threshold === 'default' ? 'from error on, and always for the Events API and Uptime Kuma' : `from ${threshold} on`;
+  return threshold === 'default'
+    ? 'from error on, and always for the Events API and Uptime Kuma'
+    : `from ${threshold} on`;
 }
 
 export function highestSeverity(alerts: readonly { readonly severity: Severity }[]): Severity {

@@ -3,7 +3,18 @@
  * monitors have reported and who has answered, and says whom to ring now.
  */
 
-import { type AlertReport, alwaysPages, HEARTBEAT_KEY, isSentOnce, RETURN_MS, reachesThreshold, isAtLeast, MAX_ALERTS, OVERFLOW_KEY, type Severity } from '../../chat/values/alerts';
+import {
+  type AlertReport,
+  alwaysPages,
+  HEARTBEAT_KEY,
+  isAtLeast,
+  isSentOnce,
+  MAX_ALERTS,
+  OVERFLOW_KEY,
+  RETURN_MS,
+  reachesThreshold,
+  type Severity,
+} from '../../chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import {
   type GapReport,

@@ -111,7 +111,10 @@ export function alertRows(
   const owner = ownerRows(message, sheet, now, isUnfolded ? Number.POSITIVE_INFINITY : Math.max(1, free));
   const why = owner.length === 0 && alert.whyNoPage ? noPageText(alert, row) : '';
   const quiet = plain(isUnfolded ? why : truncate(printableLine(why), sheet.width), sheet, SGR.dim);
-  const maxDetails = Math.min(Math.max(1, FOLDED_ROWS.alert - 1 - rest.length), Math.max(0, free - owner.length - quiet.length));
+  const maxDetails = Math.min(
+    Math.max(1, FOLDED_ROWS.alert - 1 - rest.length),
+    Math.max(0, free - owner.length - quiet.length),
+  );
   const shown = isUnfolded ? details : details.slice(0, maxDetails);
   const end = (at: number) => (at === shown.length - 1 && shown.length < details.length ? styled(MORE, SGR.dim) : '');
   const bar = ` ${barOf(color, sheet)} `;

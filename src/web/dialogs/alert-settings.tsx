@@ -64,7 +64,15 @@ function PagedGroup({ person, settings }: Props) {
         options={Object.fromEntries([['', 'None'], ...(groups ?? [])])}
         set={(next) => set(next, severity)}
       />
-      {group && <Select title="Severity" detail={severity === 'default' ? DEFAULT_THRESHOLD : ''} value={severity} options={THRESHOLDS} set={(next) => set(group, next)} />}
+      {group && (
+        <Select
+          title="Severity"
+          detail={severity === 'default' ? DEFAULT_THRESHOLD : ''}
+          value={severity}
+          options={THRESHOLDS}
+          set={(next) => set(group, next)}
+        />
+      )}
     </Group>
   );
 }

@@ -6,7 +6,7 @@
 import type { RenderableProps } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/api/queries';
-import { type Threshold, TEST_KEY } from '../../chat/values/alerts';
+import { TEST_KEY, type Threshold } from '../../chat/values/alerts';
 import { formatLevel } from '../../chat/values/coverage';
 import { fold, formatRooms } from '../../chat/values/names';
 import { CHANNELS } from '../../chat/values/outbox';

@@ -9,11 +9,14 @@ import { cardsOf, monitored, openAlerts, pass, report, roomOf, START_MS, threadO
 import { runQuery } from './queries';
 import { ALICE, BOB, type Done, type World } from './world';
 
-const threshold = (severity: Threshold) => ({ type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity }) as const;
+const threshold = (severity: Threshold) =>
+  ({ type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity }) as const;
 const pages = (done: Pick<Done, 'events'>) => urgencies(done).some((one) => one.endsWith('waiting'));
 const onlyCard = (world: World) => cardsOf(world)[0] as ReturnType<typeof cardsOf>[number];
-const acknowledge = (world: World) => world.does(BOB, { type: 'acknowledge', room: 'lobby', index: onlyCard(world).index });
-const searchable = ({ history }: World) => history.filter(({ details }) => details?.includes('"searchable":')).map(({ text }) => text);
+const acknowledge = (world: World) =>
+  world.does(BOB, { type: 'acknowledge', room: 'lobby', index: onlyCard(world).index });
+const searchable = ({ history }: World) =>
+  history.filter(({ details }) => details?.includes('"searchable":')).map(({ text }) => text);
 
 function withThreshold(severity: Threshold): World {
   const world = monitored();
@@ -84,20 +87,27 @@ describe('a trigger for an open key', () => {
   test.each([
     ['once', true],
     ['repeatedly', false],
-  ] as const)('half an hour after the last one, from a sender that reports %s, it pages the owner: %s', (sent, isPaged) => {
-    const world = withThreshold('default');
-    trigger(world, sent);
-    acknowledge(world);
-    pass(world, 30 * MINUTE_MS);
-    expect(pages(trigger(world, sent))).toBe(isPaged);
-  });
+  ] as const)(
+    'half an hour after the last one, from a sender that reports %s, it pages the owner: %s',
+    (sent, isPaged) => {
+      const world = withThreshold('default');
+      trigger(world, sent);
+      acknowledge(world);
+      pass(world, 30 * MINUTE_MS);
+      expect(pages(trigger(world, sent))).toBe(isPaged);
+    },
+  );
 
   test('if it comes sooner from a sender that does not repeat, it pages when the acknowledgement expires', () => {
     const world = withThreshold('default');
     trigger(world, 'once');
     acknowledge(world);
     pass(world, 10 * MINUTE_MS);
-    expect([trigger(world, 'once'), pass(world, 229 * MINUTE_MS), pass(world, 2 * MINUTE_MS)].map(pages)).toEqual([false, false, true]);
+    expect([trigger(world, 'once'), pass(world, 229 * MINUTE_MS), pass(world, 2 * MINUTE_MS)].map(pages)).toEqual([
+      false,
+      false,
+      true,
+    ]);
   });
 
   test('the copy for another host is not counted, and leaves the acknowledgement as it is', () => {
@@ -116,7 +126,8 @@ describe('a trigger for an open key', () => {
 });
 
 describe('a start that moves', () => {
-  const db = (startsAt: number, endsAt?: number) => ({ key: 'db', severity: 'critical', state: endsAt ? 'resolved' : 'firing', startsAt, endsAt }) as const;
+  const db = (startsAt: number, endsAt?: number) =>
+    ({ key: 'db', severity: 'critical', state: endsAt ? 'resolved' : 'firing', startsAt, endsAt }) as const;
 
   function acknowledged(): World {
     const world = monitored();
@@ -143,7 +154,8 @@ describe('a start that moves', () => {
 });
 
 describe('the alerts that a card has no room for', () => {
-  const hosts = (from: number, to: number) => Array.from({ length: to - from }, (_, at) => ({ key: `k${from + at}`, label: `host${from + at}.example.org` }));
+  const hosts = (from: number, to: number) =>
+    Array.from({ length: to - from }, (_, at) => ({ key: `k${from + at}`, label: `host${from + at}.example.org` }));
 
   test.each([
     ['arrive together', [hosts(0, 400)], { cardKey: 'disks' }],

@@ -132,7 +132,9 @@ class Run {
     const { history, audiences, state } = this.world;
     const readers = (at: number) => audiences[this.eventsChecked + at]?.map((key) => state.nickOf(key)) ?? [];
     const events = history.slice(this.eventsChecked);
-    return events.flatMap(({ kind, text }, at) => (kind === 'notice' && text.includes(words) ? readers(at) : [])).sort();
+    return events
+      .flatMap(({ kind, text }, at) => (kind === 'notice' && text.includes(words) ? readers(at) : []))
+      .sort();
   }
 
   /** Those of these people who can get a notice, in alphabetical order. */
@@ -185,7 +187,11 @@ class Run {
     }
     this.sweep();
     this.check();
-    for (let count = 0; mayExtend && (model.instants.at(-1) ?? Number.POSITIVE_INFINITY) < time + 90 * DAY_MS; count += 1) {
+    for (
+      let count = 0;
+      mayExtend && (model.instants.at(-1) ?? Number.POSITIVE_INFINITY) < time + 90 * DAY_MS;
+      count += 1
+    ) {
       expect(count).toBeLessThan(100);
       this.extend(this.propose());
     }

@@ -53,8 +53,8 @@ import {
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
 import { onRequestAccepted, RefusedRequests, reportRefusal } from './refused-requests';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
-import { dueTextChanges } from './text-changes';
 import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
+import { dueTextChanges } from './text-changes';
 
 // ---- Reporting and resolving --------------------------------------------------------------------------------------
 

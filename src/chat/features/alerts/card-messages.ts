@@ -181,7 +181,8 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   ];
   const isBack = status.state === 'firing' && monotonicTime - (before.resolvedAt ?? monotonicTime) >= FORGOTTEN_MS;
   // A card that goes on firing forgets its ended alerts after a day, so a search must find those in the reply.
-  const isForgetful = all.length > MAX_LISTED_ALERTS || (status.firing > 0 && named.some((one) => one.state !== 'firing'));
+  const isForgetful =
+    all.length > MAX_LISTED_ALERTS || (status.firing > 0 && named.some((one) => one.state !== 'firing'));
   const searchable = state.isEnabled(VERSION_0_6) && (Boolean(replaced) || (isForgetful && named.length > 0));
   reply(application, card, lines.join('\n'), { inRoom: isBack, searchable });
 
@@ -189,7 +190,11 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   // When a card outgrows its list, the alerts that it has listed so far may drop out of it too.
   const unlisted = all.length - arrived.length <= MAX_LISTED_ALERTS ? all : arrived;
   const inReply = named.slice(0, MAX_LISTED_ALERTS);
-  listAlerts(application, card, unlisted.filter((one) => !inReply.includes(one)));
+  listAlerts(
+    application,
+    card,
+    unlisted.filter((one) => !inReply.includes(one)),
+  );
 }
 
 /** If a card has more alerts than it can list, names these in its thread, where a search finds them. By default it names all. */
@@ -217,7 +222,12 @@ function authorOf(state: ChatState, { author }: AlertCard): Author {
 }
 
 /** Posts a reply in a card's thread. Deleting the card erases it. */
-function reply(application: Application, card: AlertCard, text: string, how: { inRoom: boolean; searchable: boolean }): void {
+function reply(
+  application: Application,
+  card: AlertCard,
+  text: string,
+  how: { inRoom: boolean; searchable: boolean },
+): void {
   const { state } = application;
   application.addEvent(state.editRoom(card.room), authorOf(state, card), {
     kind: 'message',

@@ -20,14 +20,14 @@ import {
   type AlertReport,
   alertKey,
   alwaysPages,
-  isSentOnce,
-  RETURN_MS,
   highestSeverity,
   isAtLeast,
+  isSentOnce,
   MAX_ALERT_CARDS,
   MAX_ALERT_LABEL_UNITS,
   MAX_ALERTS,
   OVERFLOW_KEY,
+  RETURN_MS,
   resolvesItself,
   SUMMARY_FACTOR,
   textOfReport,
@@ -44,9 +44,17 @@ import { type Outage, onEnded, onFiring, refreshCard, whyNoPage } from '../on-ca
 import { own, reviewAlerts } from '../on-call/responses';
 import { acknowledgeFor, endEscalation, markUrgent } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
-import { type Novelty, noteTextChange, noveltyOf, wordingOf } from './text-changes';
-import { isFiring, listAlerts, type Publish, postCard, SUMMARY_CONTENT, type Touched, updateCard } from './card-messages';
+import {
+  isFiring,
+  listAlerts,
+  type Publish,
+  postCard,
+  SUMMARY_CONTENT,
+  type Touched,
+  updateCard,
+} from './card-messages';
 import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-0.5';
+import { type Novelty, noteTextChange, noveltyOf, wordingOf } from './text-changes';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
 const BURST = { cards: 50, ms: 10 * MINUTE_MS } as const;
@@ -373,7 +381,8 @@ class ReportReader {
     const summary = this.cardWithKey(SUMMARY) ?? this.newCard(SUMMARY);
     if (event.state !== 'firing') return;
     const { state, application } = this;
-    const wouldPage = this.report.urgent || groupToPage(state, summary.author, event.severity, alwaysPages(this.report));
+    const wouldPage =
+      this.report.urgent || groupToPage(state, summary.author, event.severity, alwaysPages(this.report));
     const isNews = state.isEnabled(VERSION_0_6)
       ? wouldPage && this.track({ ...summary, key: OVERFLOW_KEY, severity: 'critical' }, 'same')
       : wouldPage && !hasJustPaged(summary, application.monotonicTime);

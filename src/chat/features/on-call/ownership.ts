@@ -90,7 +90,13 @@ export function onFiring(application: Application, alert: Reported, alwaysPages:
     takeOwnership(state, [known], { ...known.owner, snoozedUntil: known.owner.at + OVERFLOW_EXPIRY_MS });
   // The monitor may never report this outage again, so its page cannot wait for a report after the acknowledgement's expiry.
   else if (acknowledged && (outage === 'either' || (known.isFiring && known.mayBeNew)))
-    tracked.put({ ...known, ...row, raised: known.raised, mayBeNew: true, dueAt: ownedUntil(state, acknowledged, alert) });
+    tracked.put({
+      ...known,
+      ...row,
+      raised: known.raised,
+      mayBeNew: true,
+      dueAt: ownedUntil(state, acknowledged, alert),
+    });
   else if (known.isFiring && known.severity === severity && known.alwaysPages === alwaysPages) return false;
   else tracked.put({ ...row, raised: known.raised, owner: known.owner, dueAt: ownerDueAt(known.owner, now) });
   return true;
@@ -127,8 +133,10 @@ export function release(application: Application, alerts: readonly TrackedAlert[
   const { state } = application;
   const tracked = state.table(TrackedAlerts);
   const raised = { revision: state.position + 1, at: 0 };
-  const hasExpired = ({ mayBeNew, dueAt = 0 }: TrackedAlert) => mayBeNew && dueAt <= toPagingTime(state, application.time);
-  for (const alert of firingInOrder(alerts)) recordRelease(application, alert, hasExpired(alert) ? 'expired' : 'owner-left');
+  const hasExpired = ({ mayBeNew, dueAt = 0 }: TrackedAlert) =>
+    mayBeNew && dueAt <= toPagingTime(state, application.time);
+  for (const alert of firingInOrder(alerts))
+    recordRelease(application, alert, hasExpired(alert) ? 'expired' : 'owner-left');
   for (const alert of alerts) {
     if (alert.isFiring) tracked.put({ ...alert, raised, owner: undefined, mayBeNew: undefined, dueAt: undefined });
     else tracked.delete(TrackedAlerts.key(alert));
@@ -143,7 +151,9 @@ function pagingSeverities(state: ChatState, author: number, mentioned: PageRecip
   const threshold = author === 0 ? 'critical' : thresholdOf(state, author);
   return SEVERITIES.flatMap((severity) => {
     const isForAll = mentioned || (threshold && reachesThreshold(threshold, severity, false));
-    return isForAll || threshold === 'default' ? ({ severity, by: isForAll ? 'unowned' : 'alwaysPaging' } as const) : [];
+    return isForAll || threshold === 'default'
+      ? ({ severity, by: isForAll ? 'unowned' : 'alwaysPaging' } as const)
+      : [];
   });
 }
 
@@ -159,9 +169,8 @@ export function whyNoPage(state: ChatState, card: AlertCard) {
 /** Says why a card that nobody owns pages nobody; undefined if it is owned or pages. The text becomes part of the card's message. */
 export function explainNoPage(state: ChatState, card: AlertCard): string | undefined {
   const reason = whyNoPage(state, card);
-  const { severity } = state.table(AlertGroups).of(String(card.author));
   if (reason === 'own-problem') return 'this problem is not urgent';
-  if (reason === 'below-threshold') return `its sender pages from ${severity} on`;
+  if (reason === 'below-threshold') return `its sender pages from ${state.table(AlertGroups).of(String(card.author)).severity} on`;
   return reason === 'no-group' ? 'its sender has no group to page' : undefined;
 }
 

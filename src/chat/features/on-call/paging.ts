@@ -204,7 +204,12 @@ function findGroupToPage({ state, actor }: Asker, author: number, rooms: readonl
 }
 
 /** Applies `set-alert-group`. A webhook that is made to page gets a budget of its own, and is then trusted. */
-export function setAlertGroup(request: Request, nick: PersonRef, name: string | undefined, threshold: Threshold): Result {
+export function setAlertGroup(
+  request: Request,
+  nick: PersonRef,
+  name: string | undefined,
+  threshold: Threshold,
+): Result {
   const { application, state, actor, author } = request;
   const webhook = visibleWebhook(request, nick);
   if ('code' in webhook) return refuse('not-your-bot', nick);

@@ -187,7 +187,8 @@ function isWithOwner(state: ChatState, alert: TrackedAlert | undefined): boolean
 export function handleDueAlerts(application: Application): void {
   const { state, time } = application;
   const due = dueAlerts(state, application);
-  const staysOwned = (one: TrackedAlert) => one.isFiring && !one.owner?.snoozedUntil && !one.mayBeNew && isWithOwner(state, one);
+  const staysOwned = (one: TrackedAlert) =>
+    one.isFiring && !one.owner?.snoozedUntil && !one.mayBeNew && isWithOwner(state, one);
   const released = due.filter((one) => !staysOwned(one));
   release(application, released);
   const firing = released.filter(({ isFiring }) => isFiring);

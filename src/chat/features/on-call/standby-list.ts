@@ -5,8 +5,6 @@ import { text } from '../../../lib/schema';
 import { query } from '../../rules/feature';
 import { pagingRoomsOf, thresholdOf, trustedGroupOf } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
-import type { Threshold } from '../../values/alerts';
-import { ownedUntil } from './ownership';
 import { AlertGroups, Alerts } from '../../state/alerts';
 import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
@@ -14,6 +12,7 @@ import type { Room } from '../../state/rooms';
 import { Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
+import type { Threshold } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
 import { DAY_MS, MAX_PAGED } from '../../values/limits';
@@ -23,6 +22,7 @@ import { MailService, MailSettings } from '../outbox/mail-state';
 import { confirmedMethodsOf, Pagers } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
 import { isPaged, levelsOf, type Recipient, reachesSomebody, recipientIn } from './coverage';
+import { ownedUntil } from './ownership';
 import { availabilityIn, shiftsOf, takeovers } from './shifts';
 
 /** These bounds keep the list within one answer. An owned alert that is left out pages again, which is the safe side. */
@@ -97,7 +97,8 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
       .flatMap((alert) => {
         const { key, owner, isFiring, alwaysPages } = alert;
         if (!owner || !isFiring) return [];
-        const reported = alwaysPages && !owner.snoozedUntil ? state.table(Alerts).get(TrackedAlerts.key(alert)) : undefined;
+        const reported =
+          alwaysPages && !owner.snoozedUntil ? state.table(Alerts).get(TrackedAlerts.key(alert)) : undefined;
         const until = toWallTime(state, ownedUntil(state, owner, alert));
         return { key, severity: owner.severity, until, reportedAt: reported?.lastAt };
       });

@@ -125,7 +125,13 @@ export class Alert {
   end(now: number): void {
     if (!this.isFiring) return;
     this.isFiring = false;
-    this.update((one) => [{ ...one, ...(one.owner && { owner: { ...one.owner, doubtedUntil: undefined } }), keptUntil: Math.max(now + RETURN_MS, one.owner?.snoozedUntil ?? 0) }]);
+    this.update((one) => [
+      {
+        ...one,
+        ...(one.owner && { owner: { ...one.owner, doubtedUntil: undefined } }),
+        keptUntil: Math.max(now + RETURN_MS, one.owner?.snoozedUntil ?? 0),
+      },
+    ]);
   }
 
   /** Applies an acknowledgement or a snooze of what was shown at the step `seen`. Only a snooze replaces an owner. */

@@ -78,7 +78,9 @@ export class WatchedChat {
 
   /** The ID of a group's newest override; 0 if it has none. */
   newestOverride(group: string): number {
-    return runQuery(this.world.state, keyFor(ALICE), 'on-call', { group }, this.wallTime)?.[0]?.overrides.at(-1)?.id ?? 0;
+    return (
+      runQuery(this.world.state, keyFor(ALICE), 'on-call', { group }, this.wallTime)?.[0]?.overrides.at(-1)?.id ?? 0
+    );
   }
 
   private get wallTime(): number {
@@ -94,7 +96,14 @@ export class WatchedChat {
     const resolved = resolveTexts(world.state, actor, group);
     const plans = resolveHandovers(world.state, actor, group, this.wallTime);
     const messages = command.type === 'delete' ? this.lookUp(String(command.room), command.index) : [];
-    const done = world.apply({ type: 'planned', group, messages, erasedAt: world.state.lastErasure.round, resolved, plans });
+    const done = world.apply({
+      type: 'planned',
+      group,
+      messages,
+      erasedAt: world.state.lastErasure.round,
+      resolved,
+      plans,
+    });
     const [outcome] = done.outcomes;
     const refusal = outcome ? outcome.refusal?.message : 'its session has ended';
     if (!this.unwatched.has(nick)) {
@@ -161,10 +170,7 @@ export class WatchedChat {
     const { world, model } = this;
     model.onSweep();
     this.gateways.sendDue();
-    for (
-      let sweeps = 0;
-      isSweepDue(world.state, { time: this.wallTime, monotonicTime: world.timeMs });
-    ) {
+    for (let sweeps = 0; isSweepDue(world.state, { time: this.wallTime, monotonicTime: world.timeMs }); ) {
       if (++sweeps > 20) this.fail('sweeps never end');
       this.apply({ type: 'sweep' });
     }

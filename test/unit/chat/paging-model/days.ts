@@ -143,7 +143,14 @@ class Team {
       { key, state: severity ? 'firing' : 'resolved', severity: severity ?? 'info', label: key },
     ] as const;
     const room = this.chat.nameOf(MONITORS[monitor]);
-    this.chat.send(monitor, { type: 'alert', room, alerts, card: { title }, cardKey: (MARKS[monitor] ?? '') + title, urgent: false });
+    this.chat.send(monitor, {
+      type: 'alert',
+      room,
+      alerts,
+      card: { title },
+      cardKey: (MARKS[monitor] ?? '') + title,
+      urgent: false,
+    });
   }
 
   firingOf(monitor: Monitor): readonly (readonly [string, string])[] {

@@ -90,7 +90,8 @@ export class PagingModel {
   /** Call this whenever the chat runs its timed work, which ends snoozes. */
   onSweep(): void {
     const { now } = this.clock;
-    const isOver = ({ nick, doubtedUntil = now + 1, snoozedUntil = doubtedUntil }: Answer) => snoozedUntil <= now || !this.roster.people.has(nick);
+    const isOver = ({ nick, doubtedUntil = now + 1, snoozedUntil = doubtedUntil }: Answer) =>
+      snoozedUntil <= now || !this.roster.people.has(nick);
     this.input(() => {
       for (const webhook of this.blocked) this.restartHeartbeat(webhook);
       for (const [webhook, heartbeat] of this.heartbeats) this.repeatHeartbeat(webhook, heartbeat);
@@ -178,7 +179,10 @@ export class PagingModel {
     if (command.type === 'set-bot-budget') webhook.isTrusted = command.own;
     if (command.type === 'set-alert-group')
       Object.assign(webhook, {
- group: command.group ?? '', threshold: SEVERITIES.indexOf(command.severity === 'default' ? 'error' : command.severity), isDefault: command.severity === 'default' });
+        group: command.group ?? '',
+        threshold: SEVERITIES.indexOf(command.severity === 'default' ? 'error' : command.severity),
+        isDefault: command.severity === 'default',
+      });
     if (command.type === 'set-alert-expiry') webhook.expiryMs = command.minutes * MINUTE_MS;
     if (command.type === 'snooze-webhook' && (command.minutes > 0 || webhook.window))
       webhook.setWindow(
@@ -192,7 +196,11 @@ export class PagingModel {
 
   private applyReport(webhook: Webhook, { alerts, cardKey: sent = '' }: CommandOf<'alert'>): void {
     const [mark = ''] = /^page(-once)?:/.exec(sent) ?? [];
-    const source = { alwaysPages: mark !== '', isSentOnce: mark === 'page-once:', wallMs: this.clock.now - this.setBackMs };
+    const source = {
+      alwaysPages: mark !== '',
+      isSentOnce: mark === 'page-once:',
+      wallMs: this.clock.now - this.setBackMs,
+    };
     const cardKey = sent.slice(mark.length);
     for (const { key, state, severity } of alerts) {
       if (state === 'firing') webhook.report(key, cardKey, SEVERITIES.indexOf(severity), true, source);
@@ -341,7 +349,10 @@ export class PagingModel {
   /** Checks a person's list of open alerts. Ask only when the chat has done its timed work. */
   onOpenAlerts(nick: string, rows: readonly OpenAlertRow[]): void {
     for (const webhook of this.webhooks.values())
-      webhook.checkList(nick, rows.filter(({ room, index }) => this.webhookOf(room, index) === webhook));
+      webhook.checkList(
+        nick,
+        rows.filter(({ room, index }) => this.webhookOf(room, index) === webhook),
+      );
   }
 
   // ---- What is due ------------------------------------------------------------------------------------------------

@@ -89,7 +89,10 @@ export class Roster {
     if (command.type === 'make-guest' && named) named.role = 'guest';
     if (command.type === 'remove-person' || command.type === 'erase-person') this.remove(String(command.who));
     if (command.type === 'set-group')
-      this.groups.set(command.group, { ...this.groups.get(command.group), members: [...new Set(command.nicks.map(String))] });
+      this.groups.set(command.group, {
+        ...this.groups.get(command.group),
+        members: [...new Set(command.nicks.map(String))],
+      });
     if (command.type === 'set-group-fallback') {
       const fallback = { group: command.fallback, afterMs: command.afterMinutes * MINUTE_MS };
       (this.groups.get(command.group) as Group).fallback = command.fallback ? fallback : undefined;

@@ -357,7 +357,8 @@ export class Webhook {
         'it does not page them': pagesMe && !mayPageThem,
       };
       for (const [fault, isFound] of Object.entries(faults))
-        if (isFound) this.fail(`${nick} sees card ${index} as ${JSON.stringify({ state, owner, pagesMe })}, but ${fault}`);
+        if (isFound)
+          this.fail(`${nick} sees card ${index} as ${JSON.stringify({ state, owner, pagesMe })}, but ${fault}`);
     }
   }
 

@@ -10,7 +10,9 @@ function pages(threshold: Threshold, cardKey: string, owned: StandbyWebhook['own
   const webhook = { author: 1, nick: 'monitor', secretIds: [], snoozedUntil: 0, mayShowTitles: true, levels: [] };
   const alerts = [{ key: 'shop', state: 'firing', severity: 'warning', label: '' }] as const;
   const report: AlertReport = { alerts, cardKey, urgent: false };
-  return Outage.begin(0).add({ ...webhook, threshold, owned }, [report], wallMs).some(({ revision }) => revision > 0);
+  return Outage.begin(0)
+    .add({ ...webhook, threshold, owned }, [report], wallMs)
+    .some(({ revision }) => revision > 0);
 }
 
 test('a warning pages only if it comes through the Events API, and no threshold was chosen', () => {

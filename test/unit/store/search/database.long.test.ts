@@ -155,7 +155,15 @@ test("the searchable replies of an alert's card are found, and are erased with t
     events.add(runOf({ kind: 'message', ...place, ...who, ...reply, text: wordOf(index) }));
   }
   const blocks = encodeBlocks(events.searchedAfter(0));
-  database.run({ type: 'add', blocks, after: MESSAGES, hasMore: false, position: MESSAGES + 3, epoch: '', erasures: [] });
+  database.run({
+    type: 'add',
+    blocks,
+    after: MESSAGES,
+    hasMore: false,
+    position: MESSAGES + 3,
+    epoch: '',
+    erasures: [],
+  });
   const hits = () => [1, 2, 3].map((more) => find(wordOf(MESSAGES + more)).found?.places.length);
   expect(hits()).toEqual([1, 1, 0]);
   erase([7]);
