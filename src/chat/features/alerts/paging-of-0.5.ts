@@ -158,7 +158,7 @@ function keepPaging(application: Application, card: AlertCard): void {
   const groups = named.groups.filter((one) => one !== state.table(AlertGroups).get(String(author))?.group);
   const mentioned = named.people.length + groups.length > 0 ? { ...named, groups } : undefined;
   const alerts = state.table(Alerts).find('firing', messageKey(card));
-  for (const alert of alerts.sort((a, b) => (a.key < b.key ? -1 : 1))) onFiring(application, alert);
+  for (const alert of alerts.sort((a, b) => (a.key < b.key ? -1 : 1))) onFiring(application, alert, false, 'same');
   state.table(AlertCards).put({ ...card, held: undefined });
   const paging = refreshCard(application, card, { mentioned });
   if (!paging) return;
