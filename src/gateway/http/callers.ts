@@ -149,7 +149,7 @@ export class Callers {
     caller.reportedMs = nowMs;
     const reason = clipped(sanitize(message), MAX_REFUSAL_UNITS);
     this.log?.warn(`a request to the webhook ${caller.session.nick} was refused with the status ${status}`);
-    void caller.session.post({ type: 'report-refusal', status, reason });
+    void caller.session.post({ type: 'request-refused', status, reason });
   }
 
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases them. If memory runs short, the request is aborted. */

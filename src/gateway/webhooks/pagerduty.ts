@@ -13,8 +13,9 @@ const STATES = new Map<unknown, AlertEvent['state']>([
   ['acknowledge', 'acknowledged'],
   ['resolve', 'resolved'],
 ]);
-/** Matches the state that Alertmanager, Grafana and Uptime Kuma put before a summary. It would stay on the card after the alert has ended. */
-const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED|Uptime Kuma Monitor \S+ (?:Down|Up))\] /;
+/** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
+const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
+const KUMA_STATE_PREFIX = /^\[Uptime Kuma Monitor \S+ (?:Down|Up)\] /;
 
 /**
  * Converts a PagerDuty event to an alert report.
@@ -26,7 +27,7 @@ export function readEvent(event: Fields, newKey: string, textBytes: number): { r
   const state =
     STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");
   const payload = fieldsOf(event.payload);
-  const summary = stringOf(payload.summary).replace(STATE_PREFIX, '').trim();
+  const summary = stringOf(payload.summary).replace(STATE_PREFIX, '').replace(KUMA_STATE_PREFIX, '').trim();
   if (state === 'firing' && summary === '') fail('bad-request', "'payload.summary' is missing or blank");
   const key =
     stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));

@@ -329,7 +329,7 @@ export const alerts = feature({
   tables: [Alerts, AlertCards, AlertGroups, Heartbeats, RefusedRequests],
   access: {
     guests: ['resolve-alert', 'alerts', 'alert-cards'],
-    webhooks: ['alert', 'heartbeat', 'test-alert', 'job-failed', 'report-refusal'],
+    webhooks: ['alert', 'heartbeat', 'test-alert', 'job-failed', 'request-refused'],
     accounts: ['set-alert-group', 'set-heartbeat'],
   },
   timedWork: {

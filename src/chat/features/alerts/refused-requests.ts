@@ -41,7 +41,7 @@ export const RefusedRequests = table('refusedRequests', {
 
 const FIELDS = { status: HttpStatus, reason: textTo(MAX_REFUSAL_UNITS) };
 
-const report = command('report-refusal', FIELDS, ({ application, state, person }, { status, reason }): Result => {
+const report = command('request-refused', FIELDS, ({ application, state, person }, { status, reason }): Result => {
   const refusal = isBot(person) ? refuseText(reason, { textBytes: MAX_STRING_BYTES }) : refuse('only-webhooks');
   if (refusal) return refusal;
   const refused = state.table(RefusedRequests);
