@@ -67,6 +67,8 @@ const COMMANDS = `
   set-health-group   R..     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-heartbeat      yes     yes     .        .        .     .    .     .      .        .      .       .
   heartbeat           .       .      .        .        .     .   yes    .      .        .      .       .
+  job-failed          .       .      .        .        .     .   yes    .      .        .      .       .
+  request-refused     .       .      .        .        .    yes  yes    .      .        .      .       .
   allow-urgent       yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   set-group          yes     yes     .        .        .    yes   .     .      .        .      .       .
   set-schedule       yes     yes     .        .        .    yes   .     .      .        .      .       .
@@ -649,6 +651,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'set-health-group', group: 'night', room },
     { type: 'set-heartbeat', nick: 'webhook', seconds: 60 },
     { type: 'heartbeat' },
+    { type: 'job-failed', output: '' },
+    { type: 'request-refused', status: 400, reason: 'bad' },
     ...(['set-group', 'set-group-managers'] as const).map((type) => ({ type, group: 'oncall', nicks: [nick] })),
     { type: 'set-group-fallback', group: 'oncall', fallback: '', afterMinutes: 1 },
     { type: 'remove-group', group: 'oncall' },

@@ -113,6 +113,7 @@ const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unk
   alertEscalations: 'it only records past pages',
   schedules: 'they skip such a person, which schedules.test.ts covers',
   gapReports: 'only their cards page, and test/unit/gateway/standby/standby.test.ts covers a removed webhook',
+  refusedRequests: 'its rows only expire',
   pagingClock: 'it belongs to no account',
   heartbeats: { "webhook's heartbeat": heartbeat },
   monitorAlerts: 'only their cards page',

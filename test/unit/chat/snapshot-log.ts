@@ -154,6 +154,8 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('post-cards'), room, cards, urgent: fc.boolean() }),
       fc.record({ type: fc.constant('edit-cards'), room, index: fc.constantFrom(1, 2), cards }),
       fc.constant({ type: 'heartbeat' }),
+      fc.constant({ type: 'job-failed', output: 'disk full' }),
+      fc.constant({ type: 'request-refused', status: 400, reason: 'bad' }),
       fc.record({ type: fc.constant('set-chat-retention'), ageMs: fc.constantFrom(0, 5000), confirmed: fc.boolean() }),
       fc.record({ type: fc.constant('resolve-alert'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('set-alert-group'), nick, group, severity: fc.constant('error') }),

@@ -122,6 +122,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
     ].map((type) => [type, 'only gateways send it']),
   ),
   'report-refusal': 'only gateways send it',
+  ...{ 'job-failed': PROGRAMS, 'request-refused': PROGRAMS },
   'accept-issuer': 'whoever changes the configuration sends it with synod people same-as',
   'announce-terminal': 'only gateways send it',
   'recover-since': 'the client sends it for a recovery with a time',

@@ -342,6 +342,75 @@ describe('a webhook that receives alerts from a monitoring system', () => {
       expect((await fetch(`${scene.url}/v2/enqueue`)).status).toBe(405);
     }));
 
+  test.each(['with a length', 'in chunks', 'compressed', 'compressed, in chunks'])(
+    'takes a storm of over 5 MiB that is sent %s, and later resolves all of it',
+    (how) =>
+      withPrograms(async (scene) => {
+        const send = async (status: string) => {
+          const { alerts } = JSON.parse(stormOf(300, 1, status));
+          const json = JSON.stringify({ alerts: alerts.map((one: Json) => ({ ...one, imageURL: 'x'.repeat(20_000) })) });
+          const isCompressed = how.includes('compressed');
+          const isChunked = how.includes('chunks');
+          const bytes = isCompressed ? gzipSync(json, { level: isChunked ? 0 : 1 }) : Buffer.from(json);
+          const headers: Record<string, string> = isCompressed ? { 'content-encoding': 'gzip' } : {};
+          const body = isChunked ? new Blob([bytes]).stream() : bytes;
+          expect((await scene.webhook(body, { headers, duplex: 'half' })).status).toBe(200);
+          return (await monitorOf(scene).open()).map(({ firing }) => firing);
+        };
+        expect([await send('firing'), await send('resolved')]).toEqual([[300], []]);
+      }),
+  );
+
+  test('takes a storm that is below 5 MiB, but has too many values to parse at once', () =>
+    withPrograms(async (scene) => {
+      const alerts = JSON.parse(stormOf(100, 1)).alerts.map((one: Json) => ({ ...one, unknown: Array(6000).fill(0) }));
+      expect((await scene.webhook(JSON.stringify({ alerts }))).status).toBe(200);
+      expect(await monitorOf(scene).open()).toMatchObject([{ firing: 100 }]);
+    }));
+
+  test("takes the endings of Healthchecks, of which borgmatic's failed backup sends /start, /log and /fail", () =>
+    withPrograms(async (scene) => {
+      const { url, webhookPath, webhookNick: nick, does, ask, texts } = scene;
+      await does({ type: 'set-heartbeat', nick, seconds: 3600 });
+      const send = async (ending: string, method = 'POST', body: string | null = null) => [
+        (await fetch(url + webhookPath + ending, { method, body })).status,
+        (await monitorOf(scene).open()).length,
+      ];
+      expect([await send('/start'), await send('/log')].flat()).toEqual([200, 0, 200, 0]);
+      expect([await send('/fail'), await send('/start'), await send('/256')].flat()).toEqual([200, 1, 200, 1, 404, 1]);
+      expect(await ask('alert-settings', { nick })).toMatchObject([{ lastAt: 0 }]);
+      for (const [ending, method] of [['', 'GET'], ['/', 'HEAD'], ['/0', 'POST'], ['/slack', 'POST']] as const)
+        expect([await send('/1', method), await send(ending, method)].flat()).toEqual([200, 1, 200, 0]);
+      expect(await send('/3', 'POST', 'no space')).toEqual([200, 1]);
+      expect((await texts())[0]).toContain('has failed with exit status 3\nno space');
+      expect([await send('/0'), await send('/fail', 'POST', 'x'.repeat(6 * MIB))].flat()).toEqual([200, 0, 200, 1]);
+    }));
+
+  test("posts Uptime Kuma's test and its warning about a certificate as two messages", () =>
+    withPrograms(async (scene) => {
+      const { enqueue, open } = monitorOf(scene);
+      for (const name of ['4-test', '5-certificate'] as const) await enqueue(recorded[`uptime-kuma-events-${name}`]);
+      expect([await scene.texts(), await open()]).toEqual([['Synod Testing', expect.stringContaining('expire')], []]);
+    }));
+
+  test.each([
+    [400, '/hooks/TOKEN', '{"text": '],
+    [404, '/hooks/TOKEN/failed', ''],
+    [413, '/hooks/TOKEN', 'x'.repeat(6 * MIB)],
+    [400, '/v2/enqueue', '{"routing_key": "TOKEN", "payload": "a "quote""}'],
+    [413, '/v2/enqueue', `{"routing_key": "TOKEN", "payload": "${'x'.repeat(MIB)}"}`],
+  ])('reports a refusal with %i at %s to the servers, also for its first request, and only once a minute', (status, path, body) =>
+    withPrograms(async ({ url, webhookPath }) => {
+      const post = jest.spyOn(ChatSession.prototype, 'post');
+      const filled = (text: string) => text.replace('TOKEN', webhookPath.replace('/hooks/', ''));
+      for (const _ of [1, 2])
+        expect((await fetch(url + filled(path), { method: 'POST', body: filled(body) })).status).toBe(status);
+      expect(post.mock.calls.map(([command]) => command)).toMatchObject([{ type: 'request-refused', status }]);
+      expect(await post.mock.results[0]?.value).toMatchObject({ type: 'ack' });
+      post.mockRestore();
+    }),
+  );
+
   test('counts each request as a heartbeat if the webhook is configured to expect one, unless the request only resolves alerts', () =>
     withPrograms(async (scene) => {
       const { webhook, webhookNick: nick, does, texts, ask } = scene;

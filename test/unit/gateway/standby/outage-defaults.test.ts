@@ -1,6 +1,6 @@
 /** Tests that a gateway without a majority pages by the chat's rules for the default threshold and for new outages (ADR 106). */
 
-import type { AlertReport, Threshold } from '../../../../src/chat/values/alerts';
+import { type AlertEvent, type AlertReport, HEARTBEAT_KEY, type Threshold } from '../../../../src/chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { StandbyWebhook } from '../../../../src/chat/values/standby';
 import { Outage } from '../../../../src/gateway/standby/outage';
@@ -24,4 +24,16 @@ test('an acknowledged alert pages again if a sender that does not repeat reports
   expect(pages('default', 'page-once:a', [acknowledged], 29 * MINUTE_MS)).toBe(false);
   expect(pages('default', 'page:a', [acknowledged], HOUR_MS)).toBe(false);
   expect(pages('default', 'page-once:a', [snoozed], HOUR_MS)).toBe(false);
+});
+
+test("a job's failure pages, and its success is noted only if it ends a failure", () => {
+  const webhook = { author: 1, nick: 'job', secretIds: [], snoozedUntil: 0, mayShowTitles: true, levels: [], owned: [] };
+  const outage = Outage.begin(0);
+  const add = (state: AlertEvent['state']) => {
+    const alerts = [{ key: HEARTBEAT_KEY, state, severity: 'critical', label: '' }] as const;
+    return outage.add({ ...webhook, threshold: 'default' }, [{ alerts, urgent: false }], 0);
+  };
+  expect(add('resolved')).toEqual([]);
+  expect(add('firing')).toMatchObject([{ isFiring: true, revision: 1 }]);
+  expect(add('resolved')).toMatchObject([{ isFiring: false }]);
 });

@@ -1,0 +1,125 @@
+/** Tests how the requests of Uptime Kuma, Gatus, Grafana and jobs are read, and what is kept of a storm (ADR 106). */
+
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
+import { type AlertReport, isSentOnce, textOfReport } from '../../../../src/chat/values/alerts';
+import { findMentions } from '../../../../src/chat/values/mentions';
+import { refuseText, utf8Length } from '../../../../src/chat/values/text';
+import { endOfOutput } from '../../../../src/gateway/webhooks/job-output';
+import { readEvent } from '../../../../src/gateway/webhooks/pagerduty';
+import { readForm, readWebhook, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
+import { Storm } from '../../../../src/gateway/webhooks/storm';
+import { kumaNoticeOf } from '../../../../src/gateway/webhooks/uptime-kuma';
+import recorded from './alert-requests.json';
+import { allOf } from './steps';
+
+const TEXT_BYTES = 65_536;
+const read = (payload: object) => readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', TEXT_BYTES);
+const reportOf = (message: WebhookMessage | undefined) => (message?.reports && allOf(message.reports)[0]) as AlertReport;
+const reportOfEvent = (json: string) => readEvent(JSON.parse(json), '', TEXT_BYTES).report;
+const mentionsIn = (text: string) => findMentions(text, () => 1).mentions;
+
+describe('Uptime Kuma', () => {
+  const down = JSON.parse(recorded['uptime-kuma-webhook-down']);
+  const withStatus = (status: number) => ({ ...down, heartbeat: { ...down.heartbeat, status } });
+
+  test('an outage in its own format, as JSON or as a form, fires an alert that its end resolves', () => {
+    const report = reportOf(read(down));
+    expect(report).toMatchObject({
+      alerts: [{ key: 'Uptime Kuma/45', state: 'firing', severity: 'critical' }],
+      card: { title: '[shop2] Request failed with status code 503', fields: [{ value: 'https://shop.example.org/' }] },
+    });
+    expect(isSentOnce(report)).toBe(true);
+    expect(reportOf(readForm({ data: JSON.stringify(down) }, false, TEXT_BYTES))).toEqual(report);
+    expect(reportOf(read(withStatus(1))).alerts).toMatchObject([{ key: 'Uptime Kuma/45', state: 'resolved' }]);
+  });
+
+  test("a password in a monitor's URL is not shown", () => {
+    const monitor = { ...down.monitor, url: 'https://ann:sesame@shop.example.org/' };
+    expect(reportOf(read({ ...down, monitor }))).toEqual(reportOf(read(down)));
+  });
+
+  test('a test, a warning, and a monitor that is pending or in maintenance are plain messages', () => {
+    for (const status of [2, 3]) expect(read(withStatus(status))).toEqual({ text: down.msg, kind: 'message' });
+    const { text = '' } = read({ heartbeat: null, monitor: null, msg: 'bob: @bob Testing' }) ?? {};
+    expect([text.endsWith('Testing'), mentionsIn(text)]).toEqual([true, []]);
+    const names = ['4-test', '5-certificate', '1-down-by-default'] as const;
+    expect(names.map((name) => kumaNoticeOf(JSON.parse(recorded[`uptime-kuma-events-${name}`]), TEXT_BYTES))).toEqual([
+      'Synod Testing',
+      expect.stringMatching(/^\[shop-tls\].* will expire in 4 days$/),
+      undefined,
+    ]);
+  });
+
+  test('the title of an event does not begin with the state, and the event counts as sent once', () => {
+    const report = reportOfEvent(recorded['uptime-kuma-events-2-down-critical']);
+    expect([report.card?.title, isSentOnce(report)]).toEqual(['[wiki] Request failed with status code 503', true]);
+    expect(reportOfEvent(recorded['uptime-kuma-events-3-up']).card?.title).toBe('[wiki] 200 - OK');
+  });
+});
+
+test("Gatus's recorded requests, and those of examples/gatus.yaml, fire and resolve one alert", () => {
+  const { body, placeholders } = parse(readFileSync('examples/gatus.yaml', 'utf8')).alerting.custom;
+  const ofExample = Object.values(placeholders.ALERT_TRIGGERED_OR_RESOLVED).map((action) =>
+    body.replace('[ALERT_TRIGGERED_OR_RESOLVED]', action),
+  );
+  for (const bodies of [ofExample, [recorded['gatus-custom-1-triggered'], recorded['gatus-custom-2-resolved']]]) {
+    const [first, second] = bodies.flatMap((one) => reportOfEvent(one).alerts);
+    expect([first?.state, second?.state, second?.key]).toEqual(['firing', 'resolved', first?.key]);
+  }
+});
+
+test.each([
+  ['DatasourceNoData', 'No data for the rule "Payments"'],
+  ['DatasourceError', 'Query error in the rule "Payments"'],
+])("Grafana's %s is not shown as the rule's own condition", (alertname, title) => {
+  const alerts = [{ labels: { alertname, rulename: 'Payments' }, annotations: { summary: 'All payments fail' } }];
+  const report = reportOf(read({ alerts }));
+  expect([report.card?.title, report.alerts[0]?.label]).toEqual([title, expect.stringContaining(title)]);
+  expect(textOfReport(report)).toContain("the rule's summary: All payments fail");
+});
+
+test("a job's output is cut to its last whole lines, and becomes valid text that mentions nobody", () => {
+  const body = Buffer.concat([Buffer.from('a line\n'.repeat(9000)), Buffer.from('\x1b[31m\0\xff @bob: full\n', 'latin1')]);
+  const output = endOfOutput(body, TEXT_BYTES);
+  expect(output).toMatch(/^…\na line\n.*full$/s);
+  expect([utf8Length(output) < 4096, mentionsIn(output)]).toEqual([true, []]);
+  expect(refuseText(output, { textBytes: TEXT_BYTES })).toBeUndefined();
+});
+
+describe('a storm', () => {
+  const alertsOf = (count: number, alertname: string, severity: string, status = 'firing') =>
+    Array.from({ length: count }, (_, at) => ({ status, labels: { alertname, severity }, fingerprint: alertname + at }));
+
+  function eventsIn(json: string) {
+    const storm = new Storm();
+    const body = Buffer.from(json);
+    for (let at = 0; at < body.length && storm.write(body.subarray(at, at + 9999)); ) at += 9999;
+    return allOf(storm.reports(TEXT_BYTES)).flatMap(({ alerts }) => alerts);
+  }
+
+  test('keeps the critical, the rare and the resolved alerts at its end, and counts those that it drops', () => {
+    const alerts = [
+      ...alertsOf(8000, 'Pod', 'warning'),
+      ...alertsOf(1, 'Rare', 'warning'),
+      ...alertsOf(99, 'Db', 'critical'),
+      ...alertsOf(500, 'Over', 'info', 'resolved'),
+    ];
+    const events = eventsIn(JSON.stringify({ alerts, truncatedAlerts: 5 }));
+    const countOf = (name: string) => new Set(events.flatMap(({ key }) => (key.startsWith(name) ? key : []))).size;
+    expect(['Pod', 'Rare', 'Db', 'Over'].map(countOf)).toEqual([5900, 1, 99, 500]);
+    expect(events).toContainEqual(
+      expect.objectContaining({ state: 'firing', label: '2105 more, for which the request was too large' }),
+    );
+  });
+
+  test('keeps the alerts before a cut or an oversized value, and says so unless the list was complete', () => {
+    const alerts = alertsOf(2, 'Pod', 'critical');
+    const long = 'x'.repeat(300_000);
+    const labelsIn = (json: string) => eventsIn(json).flatMap(({ state, label }) => (state === 'firing' ? label : []));
+    const cut = ['', '', 'more; the end of the request could not be read'];
+    expect(labelsIn(JSON.stringify({ alerts }).slice(0, -2))).toEqual(cut);
+    expect(labelsIn(JSON.stringify({ alerts: [...alerts, { labels: { long } }] }))).toEqual(cut);
+    expect(labelsIn(JSON.stringify({ alerts, groupKey: 'a', message: long }))).toEqual(['', '']);
+  });
+});

@@ -1,0 +1,97 @@
+/** Tests what follows from a job's failure, and from a webhook's refused requests (ADR 106). */
+
+import type { Command } from '../../../src/chat/api/commands';
+import { coverageGaps } from '../../../src/chat/features/on-call/coverage';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
+import { cardsOf, HOOK, monitored, pass, urgencies } from '../chat/monitor';
+import { DAVE } from '../chat/on-call';
+import { ALICE, type World } from '../chat/world';
+import { fire, must, noticesTo, route, staffed } from './staffed';
+
+describe('a job that fails', () => {
+  const FAILED: Command = { type: 'job-failed', exitStatus: 2, output: 'the disk is full' };
+  const textsOf = (world: World) => cardsOf(world).map(({ text }) => text);
+
+  function withHeartbeat(): World {
+    const world = monitored();
+    must(world, ALICE, { type: 'set-heartbeat', nick: 'monitor', seconds: 600 });
+    return world;
+  }
+
+  test.each([
+    ['expects heartbeats', withHeartbeat],
+    ['expects none', monitored],
+  ])('pages at once, and its next success resolves the card, if its webhook %s', (_, create) => {
+    const world = create();
+    expect(urgencies(must(world, HOOK, FAILED))).toEqual(['1 waiting']);
+    expect(textsOf(world)).toEqual([expect.stringContaining('monitor has failed with exit status 2\nthe disk is full')]);
+    expect(urgencies(must(world, HOOK, { type: 'heartbeat' }))).toEqual(['1 resolved']);
+    expect(cardsOf(world)).toMatchObject([{ alert: { state: 'resolved' } }]);
+  });
+
+  test('keeps its output on the card while it goes on failing, and has the same card if it then stops running', () => {
+    const world = withHeartbeat();
+    for (const _ of [1, 2, 3]) {
+      must(world, HOOK, FAILED);
+      pass(world, 9 * MINUTE_MS);
+    }
+    expect(textsOf(world)).toEqual([expect.stringContaining('the disk is full')]);
+    pass(world, 2 * MINUTE_MS);
+    expect(textsOf(world)).toEqual([expect.stringContaining('No heartbeat')]);
+  });
+});
+
+describe('a refused request', () => {
+  const refused = (status = 400): Command => ({ type: 'request-refused', status, reason: 'bad `@channel`\nJSON' });
+  const gapsOf = ({ state }: World) => coverageGaps(state).filter(({ text }) => text.includes('refused'));
+
+  test('is told to the owner at most once an hour, with its reason as code', () => {
+    const world = staffed();
+    const told = () => noticesTo(DAVE, must(world, HOOK, refused()));
+    expect(told()).toEqual([expect.stringContaining('monitor was refused with the status 400: `bad  @channel  JSON`')]);
+    pass(world, HOUR_MS - MINUTE_MS);
+    expect(told()).toEqual([]);
+    pass(world, 2 * MINUTE_MS);
+    expect(told()).toHaveLength(1);
+  });
+
+  test('is a gap until an alert has got through and ten minutes have passed without a refusal', () => {
+    const world = staffed();
+    must(world, HOOK, refused());
+    pass(world, HOUR_MS);
+    expect(gapsOf(world)).toHaveLength(1);
+    must(world, HOOK, refused());
+    fire(world, { key: 'db' });
+    pass(world, 9 * MINUTE_MS);
+    expect(gapsOf(world)).toHaveLength(1);
+    pass(world, 2 * MINUTE_MS);
+    expect(gapsOf(world)).toEqual([]);
+  });
+
+  test('is forgotten after a day', () => {
+    const world = staffed();
+    must(world, HOOK, refused());
+    world.timeMs += DAY_MS;
+    pass(world, MINUTE_MS);
+    expect(gapsOf(world)).toEqual([]);
+  });
+
+  test('can page the admins only if one of them owns the webhook, and the request was no GET', () => {
+    const world = staffed();
+    const problemsAfter = (status: number) => {
+      must(world, HOOK, refused(status));
+      return gapsOf(world).map(({ isProblem }) => isProblem);
+    };
+    expect(problemsAfter(413)).toEqual([false]);
+    must(world, ALICE, { type: 'set-role', nick: 'dave', role: 'admin' });
+    expect([problemsAfter(413), problemsAfter(405)]).toEqual([[true], [false]]);
+  });
+
+  test('is no gap if the webhook pages nobody', () => {
+    const world = staffed();
+    must(world, ALICE, route(undefined));
+    must(world, HOOK, refused());
+    must(world, ALICE, route('oncall'));
+    expect(gapsOf(world)).toEqual([]);
+  });
+});
