@@ -117,6 +117,7 @@ const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unk
   pagingClock: 'it belongs to no account',
   heartbeats: { "webhook's heartbeat": heartbeat },
   monitorAlerts: 'only their cards page',
+  alertTextChanges: 'they only edit a card, and page nobody',
   alertGroups: 'it has no time',
   urgentAllowances: 'it only limits new messages',
   urgentOptOuts: 'it has no time',

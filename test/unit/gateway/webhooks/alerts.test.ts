@@ -138,6 +138,7 @@ test("a PagerDuty Events API event shows its details as fields and its links as 
   expect([readEvent(event, 'new', TEXT_BYTES).report]).toEqual([
     {
       alerts: [{ key: 'new', state: 'firing', severity: 'error', label: '' }],
+      cardKey: expect.stringMatching(/^page:/),
       card: {
         title: 'Down',
         fields: Object.entries({ source: 'db1', class: 'disk', free: '3' }).map(([name, value]) => ({ name, value })),
@@ -408,4 +409,17 @@ describe('an oversized alert report', () => {
     expect(read({ attachments: [{ text: long, color: 'danger' }] }).text).toMatch(/^✗ x/);
     expect(read({ title: 'db', message: long, type: 'success' }).text).toMatch(/^✓ db/);
   });
+});
+
+test.each([
+  ['alertmanager-events-1-fires', 'page:'],
+  ['python-events-1-trigger', 'page-once:'],
+  ['gatus-custom-1-triggered', 'page-once:'],
+  ['uptime-kuma-events-1-down-by-default', 'page-once:'],
+  ['uptime-kuma-webhook-down', 'page-once:'],
+  ['alertmanager-webhook-1-fires', undefined],
+] as const)('the recorded request %s gets the paging mark %s', (name, mark) => {
+  const sent = JSON.parse(recorded[name]);
+  const report = sent.event_action ? readEvent(sent, 'new', TEXT_BYTES).report : recordedReport(name);
+  expect(report?.cardKey?.match(/^page.*:/)?.[0]).toBe(mark);
 });
