@@ -8,7 +8,16 @@ const NOW = 10 * HOUR_MS;
 
 function card(index: number, more: Partial<PagingCard> = {}): PagingCard {
   const where = { author: 1, room: 'lobby', cardKey: `card ${index}`, index };
-  return { ...where, unowned: 1, severity: 'critical', waitingSince: NOW, pagesGroup: true, isFollowUp: false, shown: '', ...more };
+  return {
+    ...where,
+    unowned: 1,
+    severity: 'critical',
+    waitingSince: NOW,
+    pagesGroup: true,
+    isFollowUp: false,
+    shown: '',
+    ...more,
+  };
 }
 
 function paged(index: number, minutesAgo: number, carrier = index): PagingCard {

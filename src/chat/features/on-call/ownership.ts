@@ -170,7 +170,8 @@ export function whyNoPage(state: ChatState, card: AlertCard) {
 export function explainNoPage(state: ChatState, card: AlertCard): string | undefined {
   const reason = whyNoPage(state, card);
   if (reason === 'own-problem') return 'this problem is not urgent';
-  if (reason === 'below-threshold') return `its sender pages from ${state.table(AlertGroups).of(String(card.author)).severity} on`;
+  if (reason === 'below-threshold')
+    return `its sender pages from ${state.table(AlertGroups).of(String(card.author)).severity} on`;
   return reason === 'no-group' ? 'its sender has no group to page' : undefined;
 }
 

@@ -194,7 +194,8 @@ export class Webhook {
     const { mayPage, mustPage } = this;
     if (this.alerts.get(TEST)?.owners.length) this.wasTestOwned = true;
     for (const alert of this.all) {
-      for (const owner of alert.owners) this.pastOwners.set(alert.cardKey, (this.pastOwners.get(alert.cardKey) ?? new Set<Owner>()).add(owner));
+      for (const owner of alert.owners)
+        this.pastOwners.set(alert.cardKey, (this.pastOwners.get(alert.cardKey) ?? new Set<Owner>()).add(owner));
       if (mustPage.includes(alert)) alert.wait ??= { since: this.clock.now };
       else if (alert.isFiring) alert.wait = undefined;
     }
