@@ -20,7 +20,7 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { CARD_SIGNS, Card, type CardColor, Cards, textOfCards } from './cards';
-import { DAY_MS } from './limits';
+import { DAY_MS, MINUTE_MS } from './limits';
 import { clipped } from './text';
 
 /** The severities of PagerDuty's Events API, the lowest first. */
@@ -30,6 +30,30 @@ export type Severity = Of<typeof Severity>;
 
 export function isAtLeast(severity: Severity, threshold: Severity): boolean {
   return SEVERITIES.indexOf(severity) >= SEVERITIES.indexOf(threshold);
+}
+
+/**
+ * Which alerts of a webhook page: those from a severity on, or by `default` those from `error` on and those whose report
+ * `alwaysPages`. Servers of 0.5.0 cannot decode `default`.
+ */
+export const THRESHOLDS = [...SEVERITIES, 'default'] as const;
+export const Threshold = oneOf(THRESHOLDS);
+export type Threshold = Of<typeof Threshold>;
+
+/** The lowest severity at which every alert pages. */
+export function severityOfThreshold(threshold: Threshold): Severity {
+  return threshold === 'default' ? 'error' : threshold;
+}
+
+export function reachesThreshold(threshold: Threshold, severity: Severity, isAlwaysPaging: boolean): boolean {
+  return (threshold === 'default' && isAlwaysPaging) || isAtLeast(severity, severityOfThreshold(threshold));
+}
+
+/** Formats a threshold to follow "pages" or "pages @oncall". */
+export function formatThreshold(threshold: Threshold): string {
+  return threshold === 'default'
+    ? 'from error on, and always for the Events API and Uptime Kuma'
+    : `from ${threshold} on`;
 }
 
 export function highestSeverity(alerts: readonly { readonly severity: Severity }[]): Severity {
@@ -51,6 +75,8 @@ export const SUMMARY_FACTOR = 1.25;
 export const TEST_KEY = 'synod-test';
 export const GAP_KEY = 'synod-gap';
 export const OVERFLOW_KEY = '';
+/** The key of the alert that says that a heartbeat is missing, or that a job has failed. */
+export const HEARTBEAT_KEY = 'synod-heartbeat';
 
 /** Whether an alert is resolved as soon as somebody owns it, because no monitor will report its end. */
 export function resolvesItself(key: string): boolean {
@@ -65,10 +91,17 @@ export function alertKey(author: number, room: string, key: string): string {
 export const MAX_ALERT_KEY_UNITS = 255;
 export const MAX_ALERT_LABEL_UNITS = 200;
 export const MAX_ALERTS_IN_REPORT = 500;
+/** The length of the reason that a webhook's owner is given for a refused request. */
+export const MAX_REFUSAL_UNITS = 200;
 /** How many of its alerts a card or a reply lists. */
 export const MAX_LISTED_ALERTS = 8;
 /** An open alert that was not reported for this long is shown as stale. Alertmanager repeats every four hours by default. */
 export const STALE_MS = DAY_MS;
+/**
+ * An alert that returns within this time keeps its owner, or its place in the escalation. After a longer silence, the report
+ * of a sender that does not repeat is a new outage.
+ */
+export const RETURN_MS = 30 * MINUTE_MS;
 
 export interface AlertEvent extends ValuesOf<typeof EVENT_FIELDS> {}
 const EVENT_FIELDS = {
@@ -97,6 +130,20 @@ export const ALERT_REPORT = {
 };
 export type AlertReport = ValuesOf<typeof ALERT_REPORT>;
 
+/**
+ * The prefixes of a `cardKey` that mark a report as one that pages at any severity, unless its webhook has a chosen
+ * threshold (ADR 106). `once` also says that its sender does not repeat alerts. Servers of 0.5.0 take them as part of the key.
+ */
+export const PAGING_MARKS = { repeatedly: 'page:', once: 'page-once:' } as const;
+
+export function alwaysPages({ cardKey = '' }: Pick<AlertReport, 'cardKey'>): boolean {
+  return Object.values(PAGING_MARKS).some((mark) => cardKey.startsWith(mark));
+}
+
+export function isSentOnce({ cardKey = '' }: Pick<AlertReport, 'cardKey'>): boolean {
+  return cardKey.startsWith(PAGING_MARKS.once);
+}
+
 const ListedAlert = nested({ label: text, isFiring: flag });
 export type ListedAlert = Of<typeof ListedAlert>;
 
@@ -121,6 +168,8 @@ const STATUS_FIELDS = {
   listed: optional(listOf(ListedAlert, MAX_LISTED_ALERTS)),
   /** The log position at which the card got this state. An acknowledgement names it, to cover only what was shown. */
   revision: optional(count),
+  /** Why the card has paged nobody, if it fired without paging when it last changed. */
+  whyNoPage: optional(text),
 };
 export const AlertStatus: Schema<AlertStatus> = nested(STATUS_FIELDS);
 

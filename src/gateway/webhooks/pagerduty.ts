@@ -5,7 +5,7 @@ import type { Card } from '../../chat/values/cards';
 import { type Fields, fieldsOf, listOf, stringOf, truncateJson } from '../../client/text/slack/json';
 import { lines } from '../../client/text/slack/text-layout';
 import { fail } from '../http/error';
-import { alertCard, alertKeyOf, lineOf, severityOf } from './alerts';
+import { alertCard, alertKeyOf, lineOf, pagingReport, severityOf } from './alerts';
 import { outline } from './formats';
 
 const STATES = new Map<unknown, AlertEvent['state']>([
@@ -15,6 +15,7 @@ const STATES = new Map<unknown, AlertEvent['state']>([
 ]);
 /** Matches the state that Alertmanager and Grafana put before a summary. It would stay on the card after the alert has ended. */
 const STATE_PREFIX = /^\[(?:FIRING:\d+|RESOLVED)\] /;
+const KUMA_STATE_PREFIX = /^\[Uptime Kuma Monitor \S+ (?:Down|Up)\] /;
 
 /**
  * Converts a PagerDuty event to an alert report.
@@ -26,14 +27,21 @@ export function readEvent(event: Fields, newKey: string, textBytes: number): { r
   const state =
     STATES.get(event.event_action) ?? fail('bad-request', "'event_action' must be trigger, acknowledge or resolve");
   const payload = fieldsOf(event.payload);
-  const summary = stringOf(payload.summary).replace(STATE_PREFIX, '').trim();
+  const summary = stringOf(payload.summary).replace(STATE_PREFIX, '').replace(KUMA_STATE_PREFIX, '').trim();
   if (state === 'firing' && summary === '') fail('bad-request', "'payload.summary' is missing or blank");
   const key =
     stringOf(event.dedup_key) || (state === 'firing' ? newKey : fail('bad-request', "'dedup_key' is missing"));
   // Do not use the event's `timestamp` as `startsAt`. Senders set a new one on each repetition, which would count as a new outage.
   const alert = { key: alertKeyOf(key), state, severity: severityOf(payload.severity), label: '' };
   const card = summary ? cardOf(summary, event, textBytes) : undefined;
-  return { report: { alerts: [alert], card, urgent: false }, dedupKey: key };
+  return { report: pagingReport(alert, card, isFromAlertmanager(event) ? 'repeatedly' : 'once'), dedupKey: key };
+}
+
+/** Recognizes Alertmanager and Grafana, which repeat their alerts, by any of their defaults that a template has not replaced. */
+function isFromAlertmanager({ client, payload }: Fields): boolean {
+  const { summary, custom_details: details } = fieldsOf(payload);
+  const isNamed = /alertmanager|grafana/i.test(stringOf(client));
+  return isNamed || stringOf(summary).startsWith('[FIRING:') || 'num_firing' in fieldsOf(details);
 }
 
 function cardOf(summary: string, event: Fields, textBytes: number): Card {

@@ -67,6 +67,8 @@ const COMMANDS = `
   set-health-group   R..     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-heartbeat      yes     yes     .        .        .     .    .     .      .        .      .       .
   heartbeat           .       .      .        .        .     .   yes    .      .        .      .       .
+  job-failed          .       .      .        .        .     .   yes    .      .        .      .       .
+  request-refused     .       .      .        .        .    yes  yes    .      .        .      .       .
   allow-urgent       yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   set-group          yes     yes     .        .        .    yes   .     .      .        .      .       .
   set-schedule       yes     yes     .        .        .    yes   .     .      .        .      .       .
@@ -418,11 +420,11 @@ const ALERT_CARD = {
 /** The rows of an alert on that card, which has not paged anybody. */
 const PAGING_CARD = {
   ...{ author: 0, cardKey: 'key', index: 1, unowned: 1, severity: 'critical' as const },
-  ...{ waitingSince: 0, isFollowUp: false, shown: '' },
+  ...{ waitingSince: 0, pagesGroup: true, isFollowUp: false, shown: '' },
 };
 const TRACKED_ALERT = {
   ...{ author: 0, key: 'key', index: 1, severity: 'critical' as const },
-  ...{ isFiring: true, raised: { revision: 1, at: 0 } },
+  ...{ alwaysPages: false, isFiring: true, raised: { revision: 1, at: 0 } },
 };
 /** Lets the webhook page a group whose members are in its room. */
 const ROUTE = { type: 'set-alert-group', nick: 'webhook', group: 'night', severity: 'error' } as const;
@@ -649,6 +651,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'set-health-group', group: 'night', room },
     { type: 'set-heartbeat', nick: 'webhook', seconds: 60 },
     { type: 'heartbeat' },
+    { type: 'job-failed', output: '' },
+    { type: 'request-refused', status: 400, reason: 'bad' },
     ...(['set-group', 'set-group-managers'] as const).map((type) => ({ type, group: 'oncall', nicks: [nick] })),
     { type: 'set-group-fallback', group: 'oncall', fallback: '', afterMinutes: 1 },
     { type: 'remove-group', group: 'oncall' },

@@ -19,10 +19,13 @@ import { groupNamed, groupNumbered } from '../../state/user-groups';
 import {
   ALERT_REPORT,
   type AlertReport,
+  HEARTBEAT_KEY,
   highestSeverity,
   SEVERITIES,
   Severity,
   STALE_MS,
+  severityOfThreshold,
+  Threshold,
   titleOfCard,
 } from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
@@ -38,10 +41,20 @@ import { setAlertGroup } from '../on-call/paging';
 import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
 import { byImportance, updateCard } from './card-messages';
-import { expectHeartbeat, HEARTBEAT_KEY, Heartbeats, isLookDue, lookAtHeartbeats, MAX_HEARTBEATS } from './heartbeats';
+import {
+  expectHeartbeat,
+  Heartbeats,
+  isLookDue,
+  jobFailed,
+  lookAtHeartbeats,
+  MAX_HEARTBEATS,
+  takeSuccess,
+} from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
+import { onRequestAccepted, RefusedRequests, reportRefusal } from './refused-requests';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
 import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
+import { dueTextChanges } from './text-changes';
 
 // ---- Reporting and resolving --------------------------------------------------------------------------------------
 
@@ -53,6 +66,7 @@ const report = command('alert', { room: nameOrId, ...ALERT_REPORT }, (request, {
   if (isConversation(key)) return refuse('alerts-need-room');
   const refusal = refuseAlertsIn(state, state.editRoom(key), actor) ?? refuseOneMoreRoom(state, person, key);
   if (refusal) return refusal;
+  onRequestAccepted(application, person.number);
   applyReport(application, author, key, sent, request.resolved[0]);
 }).publish('report that alerts fire or are resolved; each key has one card, and a repetition posts nothing');
 
@@ -86,10 +100,11 @@ function ownBot({ state, actor }: Pick<Request, 'state' | 'actor'>, nick: Person
 
 const setGroup = command(
   'set-alert-group',
-  { nick: nameOrId, group: optional(Name), severity: withDefault(Severity, 'critical') },
-  (request, { nick, group: written, severity }): Result => {
+  { nick: nameOrId, group: optional(Name), severity: withDefault(Threshold, 'default') },
+  (request, { nick, group: written, severity: threshold }): Result => {
     const { application, state, author } = request;
-    if (state.isEnabled(VERSION_0_6)) return setAlertGroup(request, nick, written, severity);
+    if (state.isEnabled(VERSION_0_6)) return setAlertGroup(request, nick, written, threshold);
+    const severity = severityOfThreshold(threshold);
     const bot = ownBot(request, nick);
     if ('code' in bot) return bot;
     const name = written?.replace(/^@/, '');
@@ -103,7 +118,7 @@ const setGroup = command(
     );
   },
 ).publish(
-  'let the alerts of a bot or webhook page a group, from this severity on; without a group they page nobody; for admins and its managers',
+  'let the alerts of a bot or webhook page a group, from this severity on, or by default from error on and always for the Events API and Uptime Kuma; without a group they page nobody; for admins and its managers',
 );
 
 const setHeartbeat = command(
@@ -142,10 +157,14 @@ function refuseHeartbeat(state: ChatState, { key, number, nick }: Person, second
 }
 
 /**
- * A webhook's request without a body. It is refused as empty, unless the webhook expects heartbeats; then
- * `takeHeartbeat` handles it instead.
+ * A webhook's request without a body. It is refused as empty, unless it ends a job's failure. If the webhook expects
+ * heartbeats, `takeHeartbeat` handles it instead.
  */
-const heartbeat = command('heartbeat', {}, (): Result => refuse('empty-text', 'message'));
+const heartbeat = command(
+  'heartbeat',
+  {},
+  ({ application, person }): Result => (takeSuccess(application, person) ? undefined : refuse('empty-text', 'message')),
+);
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
@@ -252,7 +271,7 @@ const cardList = query('alert-cards', {
 
 const settings = query('alert-settings', {
   summary:
-    'whom the alerts of your bot or webhook page, the interval of its heartbeat or 0, and the time of the last one or 0',
+    'whom the alerts of your bot or webhook page, the interval of its heartbeat or 0, and the time of the last one or 0; the default threshold is given as error, and "coverage" tells them apart',
   args: { nick: nameOrId },
   row: { group: optional(text), severity: Severity, seconds: count, lastAt: count, overdue: flag },
   answer: (context, { nick }) => {
@@ -283,14 +302,16 @@ const settings = query('alert-settings', {
 
 // ---- Timed work ---------------------------------------------------------------------------------------------------
 
-function dueSummaries(state: ChatState, { monotonicTime }: Now): readonly AlertCard[] {
+/** Returns the cards that must now show the changes which they have collected. */
+function dueCards(state: ChatState, now: Now): readonly AlertCard[] {
   const behind = state.table(AlertCards).find('behind', 1);
-  return behind.filter(({ shownAt }) => shownAt + SUMMARY_MS <= monotonicTime).sort((a, b) => a.position - b.position);
+  const summaries = behind.filter(({ shownAt }) => shownAt + SUMMARY_MS <= now.monotonicTime);
+  return [...new Set([...summaries, ...dueTextChanges(state, now)])].sort((a, b) => a.position - b.position);
 }
 
 function runTimedWork(application: Application): void {
   lookAtHeartbeats(application);
-  for (const card of dueSummaries(application.state, application)) {
+  for (const card of dueCards(application.state, application)) {
     if (application.work.isSpent) application.cleanUp = 'partial';
     else updateCard(application, card);
   }
@@ -303,19 +324,19 @@ function runTimedWork(application: Application): void {
 }
 
 export const alerts = feature({
-  commands: [report, resolve, setGroup, setHeartbeat, heartbeat, testAlert],
+  commands: [report, resolve, setGroup, setHeartbeat, heartbeat, testAlert, jobFailed, reportRefusal],
   queries: [alertList, cardList, settings],
-  tables: [Alerts, AlertCards, AlertGroups, Heartbeats],
+  tables: [Alerts, AlertCards, AlertGroups, Heartbeats, RefusedRequests],
   access: {
     guests: ['resolve-alert', 'alerts', 'alert-cards'],
-    webhooks: ['alert', 'heartbeat', 'test-alert'],
+    webhooks: ['alert', 'heartbeat', 'test-alert', 'job-failed', 'request-refused'],
     accounts: ['set-alert-group', 'set-heartbeat'],
   },
   timedWork: {
     order: 7,
     isDue: (state, now) =>
       isLookDue(state, now) ||
-      [dueSummaries, dueEscalations, answeredAlerts, unreachableChanges].some((due) => due(state, now).length > 0),
+      [dueCards, dueEscalations, answeredAlerts, unreachableChanges].some((due) => due(state, now).length > 0),
     run: runTimedWork,
   },
 });

@@ -29,7 +29,7 @@ const withFixedMembers = [
   }),
   fault('a-warning-keeps-a-resolved-alert-paging', 8, `${ON_CALL}/ownership.ts`, {
     from: 'const severities = pagingSeverities(state, author, mentioned ?? earlier);',
-    to: 'const severities = wasWaiting ? SEVERITIES : pagingSeverities(state, author, mentioned ?? earlier);',
+    to: 'const severities = wasWaiting ? SEVERITIES.map((severity) => ({ severity, by: "unowned" })) : pagingSeverities(state, author, mentioned ?? earlier);',
   }),
   fault('somebody-outside-the-room-is-not-paged', 7, `${ON_CALL}/coverage.ts`, {
     from: '!person.rooms.has(room.key) && !mayBeAdded',
@@ -58,6 +58,14 @@ const withFixedMembers = [
   fault('the-fallback-waits-for-a-broken-pager', 4, 'src/chat/features/outbox/senders.ts', {
     from: 'return channelProblem(state, channel) || refusal;',
     to: 'return channelProblem(state, channel);',
+  }),
+  fault('a-warning-from-uptime-kuma-pages-nobody', 1, `${ON_CALL}/ownership.ts`, {
+    from: "isForAll || threshold === 'default'",
+    to: 'isForAll',
+  }),
+  fault('a-new-outage-hides-behind-an-old-acknowledgement', 1, `${ON_CALL}/ownership.ts`, {
+    from: "!(acknowledged && outage === 'new')",
+    to: 'true',
   }),
   fault('a-link-covers-alerts-that-came-after-its-page', 3, `${ON_CALL}/pagers.ts`, {
     from: 'acknowledgeCard(application, person, card, revision,',

@@ -141,6 +141,36 @@ test('a deleted message is not added to the search index, even if its text has n
   expect([1, 2].map((more) => filesWith(folder, endOf(MESSAGES + more)).length)).toEqual([0, 1]);
 });
 
+test("the searchable replies of an alert's card are found, and are erased with that card", () => {
+  const events = new Events(MESSAGES);
+  const replies = [
+    { target: 7, details: '{"alertChange":true,"searchable":true}' },
+    { target: 8, details: '{"alertChange":true,"searchable":true}' },
+    { target: 8, details: '{"alertChange":true}' },
+  ];
+  for (const [at, reply] of replies.entries()) {
+    const index = MESSAGES + 1 + at;
+    const who = { session: NO_SESSION, nick: 'monitor', author: 1, seq: 0 };
+    const place = { position: index, index, round: 0, time: index, room: 'lobby' };
+    events.add(runOf({ kind: 'message', ...place, ...who, ...reply, text: wordOf(index) }));
+  }
+  const blocks = encodeBlocks(events.searchedAfter(0));
+  database.run({
+    type: 'add',
+    blocks,
+    after: MESSAGES,
+    hasMore: false,
+    position: MESSAGES + 3,
+    epoch: '',
+    erasures: [],
+  });
+  const hits = () => [1, 2, 3].map((more) => find(wordOf(MESSAGES + more)).found?.places.length);
+  expect(hits()).toEqual([1, 1, 0]);
+  erase([7]);
+  expect(hits()).toEqual([0, 1, 0]);
+  expect(filesWith(folder, endOf(MESSAGES + 1))).toEqual([]);
+});
+
 test('after a kill, the next process resumes indexing from the stored progress', () => {
   database.close();
   mkdirSync(path.join(folder, 'index.db.lock'));
