@@ -7,7 +7,7 @@ alerting:
     method: POST
     headers:
       Content-Type: application/json
-    # Gatus does not escape what it puts into the body. So leave out [RESULT_CONDITIONS] and [RESULT_ERRORS], and keep
+    # Gatus does not encode what it puts into the body as JSON. So leave out [RESULT_CONDITIONS] and [RESULT_ERRORS], and keep
     # quotes and backslashes out of the names and descriptions.
     body: |
       {

@@ -56,8 +56,10 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
     .all('/hooks/*', ({ req, env }) => {
       const [, , token = '', ...rest] = req.path.split('/');
       const ending = rest.filter(Boolean).join('/');
+      // Whoever sends a test reads its answer, and a refused test must not page the admins.
+      const serve = ending === 'test' ? 'serve' : 'serveWebhook';
       const post = (request: PendingRequest) =>
-        callers.serveWebhook(token, request, (caller) => serveWebhook(request, caller, methodOf(req), ending));
+        callers[serve](token, request, (caller) => serveWebhook(request, caller, methodOf(req), ending));
       return requests.run(
         env,
         post,

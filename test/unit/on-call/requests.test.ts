@@ -76,15 +76,15 @@ describe('a refused request', () => {
     expect(gapsOf(world)).toEqual([]);
   });
 
-  test('can page the admins only if one of them owns the webhook, and the request was no GET', () => {
+  test('can page the admins only if one of them owns the webhook, and neither a moderator nor a browser can have caused it', () => {
     const world = staffed();
     const problemsAfter = (status: number) => {
       must(world, HOOK, refused(status));
       return gapsOf(world).map(({ isProblem }) => isProblem);
     };
     expect(problemsAfter(413)).toEqual([false]);
-    must(world, ALICE, { type: 'set-role', nick: 'dave', role: 'admin' });
-    expect([problemsAfter(413), problemsAfter(405)]).toEqual([[true], [false]]);
+    must(world, ALICE, { type: 'role', who: 'dave', role: 'admin' });
+    expect([413, 403, 405].flatMap(problemsAfter)).toEqual([true, false, false]);
   });
 
   test('is no gap if the webhook pages nobody', () => {

@@ -38,8 +38,8 @@ const MAX_GAPS = 32;
 const MAX_NAMED = 3;
 /** For rate limiting, computing one webhook's coverage costs as much as scanning this many table entries. */
 const ENTRIES_PER_WEBHOOK = 16;
-/** The HTTP status for a GET request to a webhook that expects no heartbeats. */
-const WRONG_METHOD = 405;
+/** The HTTP statuses of refusals that others can cause: a moderator who silences a webhook, and a browser that opens its URL. */
+const HARMLESS_STATUSES = [403, 405];
 
 /** Somebody who is meant to be paged. Without an `obstacle`, a page would reach a contact method of theirs. */
 export interface Recipient {
@@ -159,8 +159,8 @@ export function gapOf(state: ChatState, author: number): CoverageGap | undefined
   const account = state.personNumbered(author);
   const refused = openRefusalOf(state, author);
   if (account && refused && !unreachable) {
-    // A member who owns the webhook must not page the admins with a bad request, nor must a browser that opens its URL.
-    const isProblem = state.isAdmin(account.inviter) && refused.status !== WRONG_METHOD;
+    // A member who owns the webhook must not page the admins with a bad request.
+    const isProblem = state.isAdmin(account.inviter) && !HARMLESS_STATUSES.includes(refused.status);
     const advice = `correct its sender as its owner was told; this ends ten minutes after the last refusal, once an alert or /webhook test ${sender} has got through`;
     return gap(`requests to ${sender} were refused with the status ${refused.status}`, advice, isProblem);
   }
