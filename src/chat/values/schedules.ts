@@ -61,6 +61,8 @@ export const OPEN_ALERT_ROW = {
   until: optional(count),
   /** Whether it is unowned and has paged the reader, or would page them next. */
   pagesMe: flag,
+  /** Set if its monitor has not reported it for a day, so that it may be over. */
+  stale: optional(flag),
   /** What `acknowledge-alerts` and `snooze` name, so that they cover only the alerts that this row counts. */
   revision: count,
   /** Whether the reader may acknowledge, snooze and resolve it. If `mustJoin` is set, they must join its room first. */

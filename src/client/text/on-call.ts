@@ -9,11 +9,11 @@ import { isSameDay } from './dates';
  * The state of an open alert, as in `paging you` or `snoozed by bob until 14:00`.
  * @param ownerName what to call its owner, such as a display name or `you`
  */
-export function formatAlertState(
-  { state, pagesMe, owner, until, whyNoPage }: OpenAlertRow,
-  now: number,
-  ownerName = owner?.nick,
-): string {
+export function formatAlertState(row: OpenAlertRow, now: number, ownerName = row.owner?.nick): string {
+  return formatOwnership(row, now, ownerName) + (row.stale ? '; stale' : '');
+}
+
+function formatOwnership({ state, pagesMe, until, whyNoPage }: OpenAlertRow, now: number, ownerName?: string): string {
   if (state === 'quiet') return whyNoPage ? `pages nobody: ${whyNoPage}` : 'pages nobody';
   if (state === 'unowned') return pagesMe ? 'paging you' : 'not acknowledged';
   const end = until && (isSameDay(until, now) ? clockOf(until) : dateTimeOf(until));

@@ -586,6 +586,14 @@ describe('what the On call screen shows', () => {
     expect(runQuery(world.state, keyFor(BOB), 'alert-rooms')).toEqual([{ room: 'lobby', firing: 4, unowned: 1 }]);
   });
 
+  test('an alert that was not reported for a day is marked as stale', () => {
+    const world = unscheduled();
+    report(world, { key: 'slow', severity: 'warning' });
+    expect(open(world, BOB)[0]?.stale).toBeUndefined();
+    goTo(world, Date.parse(NOW) + DAY_MS + 1);
+    expect(open(world, BOB)[0]?.stale).toBe(true);
+  });
+
   test('acknowledging each row that pages me covers a storm, but no alert that came after the list', () => {
     const world = unscheduled();
     for (let host = 0; host < 9; host += 1) fire(world, `down-${'abcdefghi'[host]}`);

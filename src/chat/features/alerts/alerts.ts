@@ -23,7 +23,7 @@ import {
   highestSeverity,
   SEVERITIES,
   Severity,
-  STALE_MS,
+  isStale,
   severityOfThreshold,
   Threshold,
   titleOfCard,
@@ -167,14 +167,6 @@ const heartbeat = command(
 );
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
-
-/**
- * Whether a card's monitor has stopped repeating its alerts. The alerts of the servers and of heartbeats are never
- * stale: they are not repeated, and resolve by themselves.
- */
-function isStale({ author, cardKey }: AlertCard, silentMs: number): boolean {
-  return silentMs > STALE_MS && author > 0 && cardKey !== HEARTBEAT_KEY;
-}
 
 /** Whether a card pages, or is about to. */
 function isPaging(state: ChatState, card: AlertCard): boolean {

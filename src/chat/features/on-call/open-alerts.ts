@@ -14,7 +14,7 @@ import type { Person } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
-import { alertKey, highestSeverity, SEVERITIES, titleOfCard } from '../../values/alerts';
+import { alertKey, highestSeverity, isStale, SEVERITIES, titleOfCard } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER } from '../../values/ids';
 import { isConversation, roomLabel } from '../../values/names';
@@ -72,7 +72,8 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
     const severity = highestSeverity(alerts);
     const isMine = pagesMe || ownership.owner === person.number;
     const rank = 2 * STATES.indexOf(ownership.state) + Number(!isMine);
-    return { card, ownership, paging, pagesMe, severity, firing: alerts.length, rank };
+    const lastAt = alerts.reduce((last, one) => Math.max(last, one.lastAt), card.since);
+    return { card, ownership, paging, pagesMe, severity, firing: alerts.length, lastAt, rank };
   });
   ranked.sort(
     (a, b) =>
@@ -80,7 +81,7 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
       SEVERITIES.indexOf(b.severity) - SEVERITIES.indexOf(a.severity) ||
       b.card.position - a.card.position,
   );
-  return ranked.slice(0, max).map(({ card, ownership, paging, pagesMe, severity, firing }, at) => {
+  return ranked.slice(0, max).map(({ card, ownership, paging, pagesMe, severity, firing, lastAt }, at) => {
     const { room, index, position, since } = card;
     const owner = visibleAuthor(state, person.key, ownership.owner ?? 0);
     const tracked = state.table(TrackedAlerts).ofMessage(card);
@@ -91,6 +92,7 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
       owner: owner && { person: owner.number, nick: owner.nick },
       until: ownership.until && toWallTime(state, ownership.until),
       pagesMe,
+      stale: isStale(card, time - lastAt) || undefined,
       revision: tracked.reduce((last, { raised }) => Math.max(last, raised.revision), paging?.paged?.revision ?? 0),
       mayRespond: !refuseResponder({ state, person, actor }, card),
       mustJoin: !isConversation(room) && !person.rooms.has(room),
