@@ -50,6 +50,15 @@ describe('an alert', () => {
     ]);
   });
 
+  test('says in a fourth row why it has paged nobody', () => {
+    const quiet = { ...FIRING, whyNoPage: 'its sender has no group to page' };
+    const story = Story.online({ columns: 50, rows: 24 }).hear(alertMessage(2, quiet, DISK));
+    expect(rowsOf(story).slice(2)).toEqual([
+      ' ▌ Only 3 % is left. …',
+      ' ▌ paged nobody: its sender has no group to page',
+    ]);
+  });
+
   test('shrinks to one row once it is resolved, and shows a thread summary only if somebody besides its reporter has replied', () => {
     const card = { ...DISK, title: 'KubePersistentVolumeFillingUp in the namespace billing' };
     const story = Story.online({ columns: 59, rows: 24 }).hear(alertMessage(2, RESOLVED, card), reply(3, 'prom'));
