@@ -107,7 +107,10 @@ export const RETURN_MS = 30 * MINUTE_MS;
  * Whether a card's monitor has stopped repeating its alerts. The alerts of the servers and of heartbeats are never
  * stale: they are not repeated, and resolve by themselves.
  */
-export function isStale({ author, cardKey }: { readonly author: number; readonly cardKey: string }, silentMs: number): boolean {
+export function isStale(
+  { author, cardKey }: { readonly author: number; readonly cardKey: string },
+  silentMs: number,
+): boolean {
   return silentMs > STALE_MS && author > 0 && cardKey !== HEARTBEAT_KEY;
 }
 

@@ -33,7 +33,10 @@ test('handovers survive the loss of a leader and of the majority, a standby page
     if (kind === 'page' && `${page?.title} ${page?.text}`.includes('db-down')) paged.push(nick);
   };
   const observer = { onBegin: () => {}, onDelivered };
-  const services = CHANNEL_NAMES.map((name) => [name, new NotificationService(name, cluster, streamOf(SEED, 1), observer)]);
+  const services = CHANNEL_NAMES.map((name) => [
+    name,
+    new NotificationService(name, cluster, streamOf(SEED, 1), observer),
+  ]);
   const hosts = cluster.gateways.map((_, at) => new StandbyHost(cluster, at, Object.fromEntries(services)));
   const relieved: string[] = [];
   cluster.checks.onRound = (events) => {

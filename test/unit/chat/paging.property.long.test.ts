@@ -11,9 +11,15 @@ import { SEED } from '../../support/seeds';
 import { pagingProperties } from './paging-model/days';
 import { pagingMutants } from './paging-model/mutants';
 
-test.each([['fixed members', 30], ['schedules', 10]] as const)('with %s, no page is missing for longer than its bound, and none comes for an alert that is owned, snoozed or resolved', (groups, numRuns) => {
-  fc.assert(pagingProperties[groups], { seed: SEED, numRuns, unbiased: true });
-});
+test.each([
+  ['fixed members', 30],
+  ['schedules', 10],
+] as const)(
+  'with %s, no page is missing for longer than its bound, and none comes for an alert that is owned, snoozed or resolved',
+  (groups, numRuns) => {
+    fc.assert(pagingProperties[groups], { seed: SEED, numRuns, unbiased: true });
+  },
+);
 
 // The seeds after the known one are tried as well, so that the test still passes when a change to the generator alters what
 // each seed does.

@@ -21,7 +21,13 @@ import { isRequired, type JsonSchema, jsonSchemaOf } from '../../../src/gateway/
 import { sender } from '../../support/people';
 
 /** Runs a query as this person, and returns its rows, or undefined if the query was refused. `time` is its wall time. */
-export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, args?: ArgsOf<What>, time?: number) {
+export function runQuery<What extends QueryKind>(
+  state: ChatState,
+  person: PersonKey,
+  what: What,
+  args?: ArgsOf<What>,
+  time?: number,
+) {
   const { answer } = answerQuery(queryOf(what, args), { state, ...(time && { time }), ...sender(person, person) });
   return 'code' in answer ? undefined : (answer.rows as readonly RowOf<What>[]);
 }
