@@ -3,9 +3,17 @@
  * milliseconds since the epoch.
  */
 
-import { count, countFrom, listOf, type Of, record, textTo, type ValuesOf } from '../../lib/schema';
+import { count, countFrom, flag, listOf, type Of, optional, record, textTo, type ValuesOf } from '../../lib/schema';
 import { VERSION_0_6 } from '../values/cluster';
-import { MAX_HANDOVERS, MAX_IN_ROTATION, MAX_OVERRIDES, MAX_SHIFT_DAYS, MAX_USER_GROUPS } from '../values/limits';
+import {
+  HOUR_MS,
+  MAX_HANDOVERS,
+  MAX_IN_ROTATION,
+  MAX_OVERRIDES,
+  MAX_SHIFT_DAYS,
+  MAX_USER_GROUPS,
+  OVERRIDES_PER_HOUR,
+} from '../values/limits';
 import { type Tables, table } from './table';
 import type { UserGroup } from './user-groups';
 
@@ -40,6 +48,8 @@ const Schedule = record({
   notified: listOf(record({ person: count, from: count }), MAX_PEOPLE),
   /** The people of whom the admins know that they are skipped. */
   skipped: listOf(count, MAX_PEOPLE),
+  /** Set if the clocks were corrected after a shift had begun by them, until the admins are told. */
+  wasSetBack: optional(flag),
   /** When the schedule must next be looked at, if nothing but the time changes. */
   dueAt: count,
 });
@@ -49,6 +59,16 @@ export const Schedules = table('schedules', {
   row: Schedule,
   key: ({ group }) => String(group),
   bounds: () => ({ rows: MAX_USER_GROUPS }),
+  since: VERSION_0_6,
+});
+
+/** When a person who is no manager has last added overrides to a schedule, on the log's monotonic clock. */
+export const OverrideRates = table('overrideRates', {
+  row: record({ group: count, person: count, addedAt: listOf(count, OVERRIDES_PER_HOUR) }),
+  key: ({ group, person }) => `${group} ${person}`,
+  bounds: (limits) => ({ rows: MAX_USER_GROUPS * limits.people }),
+  expiresAt: ({ addedAt }) => (addedAt.at(-1) ?? 0) + HOUR_MS,
+  sweepDelayMs: () => HOUR_MS,
   since: VERSION_0_6,
 });
 

@@ -79,6 +79,8 @@ export const MAX_DAYS_AHEAD = 366;
 /** How many overrides a schedule can hold, and how many of them one person who is no manager may make. */
 export const MAX_OVERRIDES = 128;
 export const MAX_OVERRIDES_OF_ONE = 16;
+/** How many overrides somebody who is no manager may add to one schedule in an hour. Each can page and notify a colleague. */
+export const OVERRIDES_PER_HOUR = 20;
 /** How many commands that set a schedule a server converts for one log entry. */
 export const MAX_PLANS = 8;
 /**

@@ -221,6 +221,8 @@ export const REFUSAL_TEXTS = {
     'group-full': (max: number) => `a group can have at most ${max} members; remove some first`,
     'too-many-overrides': (max: number) =>
       `this schedule can hold no more than ${max} such overrides; cancel one first`,
+    'overrides-too-often': (max: number) =>
+      `you have added ${max} overrides in this hour; wait, or ask a manager of the group`,
     'too-many-alerts': () => 'too many alerts are open to report more in this room; resolve old ones first',
     'too-many-heartbeats': () => 'too many webhooks expect heartbeats; remove one first',
     'too-many-groups': (max: number) => `the chat has ${max} groups, the most allowed; remove one first`,

@@ -5,6 +5,7 @@
 
 import { colorOfAlert } from '../../chat/values/alerts';
 import type { OpenAlertRow } from '../../chat/values/schedules';
+import { plainOf } from '../../client/text/markdown';
 import { namedLabel } from '../../client/text/names';
 import { formatAlertState } from '../../client/text/on-call';
 import { counted, formatDuration } from '../../lib/format';
@@ -95,7 +96,7 @@ function alertRow(alert: OpenAlertRow, isSelected: boolean, state: WindowState, 
   const count = firing > 1 ? ` (${firing})` : '';
   const start = `${isSelected ? glyphs.highlighted : ' '}${sign} `;
   const cells = Math.max(0, width - cellsOf(`${start}${stateText} ${end} `));
-  const title = padTo(truncate(printableLine(alert.title), Math.max(0, cells - count.length)) + count, cells);
+  const title = padTo(truncate(printableLine(plainOf(alert.title)), Math.max(0, cells - count.length)) + count, cells);
   const plain = `${start}${stateText} ${title}${end} `;
   if (isSelected || cells === 0) return (isSelected ? SGR.reverse : '') + truncate(plain, width) + SGR.reset;
   const style = alert.state === 'unowned' ? SGR.bold : alert.owner?.person === chat.person ? '' : SGR.dim;

@@ -7,6 +7,7 @@ import { acknowledgementOf } from '../../chat/values/acknowledgement';
 import { colorOfAlert } from '../../chat/values/alerts';
 import { roomLabel } from '../../chat/values/names';
 import type { OpenAlertRow } from '../../chat/values/schedules';
+import { plainOf } from '../../client/text/markdown';
 import { namedLabel, nameOf, whoOf } from '../../client/text/names';
 import { formatAlertState } from '../../client/text/on-call';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -159,7 +160,7 @@ function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row
     <div class="open-alert" data-key={keyOf(row)} data-color={colorOfAlert({ ...row, state: 'firing' })}>
       <div class="about">
         <button type="button" class="card" title="Show its card" onClick={() => showCard(chat, row)}>
-          <bdi>{sanitizeLine(row.title)}</bdi>
+          <bdi>{sanitizeLine(plainOf(row.title))}</bdi>
         </button>
         <small>
           <b>{row.severity}</b> · <bdi>{sanitizeLine(facts.filter(Boolean).join(' · '))}</bdi> {children}
@@ -175,7 +176,7 @@ function Row({ chat, row, hasRoom, children }: RenderableProps<{ chat: Chat; row
 /** A row's buttons. Each kind has a column of its own, so that none moves into the place of one that disappears. */
 function Responses({ chat, row }: { chat: Chat; row: OpenAlertRow }) {
   const { room, index, revision, state } = row;
-  const title = sanitizeLine(row.title);
+  const title = sanitizeLine(plainOf(row.title));
   if (!row.mayRespond) return null;
   // The menu keeps the revision that was shown when it opened, so it covers no alert that joins the card behind it.
   const snooze = (minutes: number) => () =>

@@ -131,7 +131,7 @@ function logOf(seed: number): readonly Round[] {
     ),
     ...[1, 2].map(() => roundOf(2, [setPager('ntfy')])),
     roundOf(1, [{ type: 'set-schedule', group: 'day', nicks: ['ann', 'bob'], ...TIMING }]),
-    roundOf(2, [{ type: 'add-override', group: 'day' }]),
+    ...[1, 2].map(() => roundOf(2, [{ type: 'add-override', group: 'day' }])),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),

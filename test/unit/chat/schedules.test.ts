@@ -4,7 +4,7 @@ import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { nextExtension } from '../../../src/chat/features/on-call/handover-times';
 import { Schedules } from '../../../src/chat/state/schedules';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
-import { DAY_MS, HOUR_MS, MAX_OVERRIDES, MAX_OVERRIDES_OF_ONE } from '../../../src/chat/values/limits';
+import { DAY_MS, HOUR_MS, MAX_OVERRIDES, MAX_OVERRIDES_OF_ONE, OVERRIDES_PER_HOUR } from '../../../src/chat/values/limits';
 import { withShiftsAt } from '../../../src/chat/values/standby';
 import { keyFor } from '../../support/people';
 import { monitored, report } from './monitor';
@@ -314,7 +314,7 @@ describe('handovers', () => {
       const expected = shifts(world);
       post(world, DAVE, cover({ from: '2027-01-07T00:00Z', to: '2027-01-08T00:00Z' }));
       goTo(world, '2027-01-09T00:00Z');
-      expect([goTo(world, NOW).events, shifts(world)]).toEqual([[], expected]);
+      expect([goTo(world, NOW).events.filter(({ kind }) => kind === 'notice'), shifts(world)]).toEqual([[], expected]);
     },
   );
 
@@ -347,6 +347,10 @@ describe('handovers', () => {
     const pagedAt = (time: number) => nicksOf(world, list && withShiftsAt(list, time).webhooks[0]?.levels[0]?.people);
     expect([pagedAt(Date.parse(MONDAY) - 1), pagedAt(Date.parse(MONDAY))]).toEqual(['bob', 'carol']);
     expect(list?.people.map(({ nick }) => nick)).toEqual(['bob', 'carol']);
+    // Bob may have been paged before the handover, and still needs the all-clear.
+    goTo(world, MONDAY);
+    const [later] = runQuery(world.state, keyFor(GATEWAY), 'standby-list', { known: '' }) ?? [];
+    expect(later?.people.map(({ nick }) => nick)).toEqual(['carol', 'bob']);
   });
 });
 
@@ -464,6 +468,34 @@ describe('overrides', () => {
     [{ group: 'nothing' }, 'there is no group'],
   ])('%j is refused', (fields, words) => {
     expect(answerTo(scheduled(), DAVE, cover(fields))).toContain(words);
+  });
+
+  test('a member cannot keep paging a colleague by adding and cancelling them', () => {
+    const world = scheduled();
+    for (let made = 0; made < OVERRIDES_PER_HOUR; made += 1) {
+      expect(answerTo(world, DAVE, cover())).toBe('ok');
+      post(world, DAVE, cancel(world));
+    }
+    expect([answerTo(world, DAVE, cover()), answerTo(world, CAROL, cover())]).toEqual([expect.stringContaining('in this hour'), 'ok']);
+    world.timeMs += HOUR_MS;
+    expect(answerTo(world, DAVE, cover())).toBe('ok');
+  });
+
+  test.each<Command>([
+    { type: 'remove-schedule', group: 'oncall' },
+    { type: 'remove-person', who: 'bob', text: '' },
+  ])('somebody who was to cover is told if $type ends the schedule', (command) => {
+    const world = scheduled({ nicks: ['bob'] });
+    post(world, ALICE, cover({ nick: 'carol', from: MONDAY }));
+    expect(noticesTo(CAROL, world.does(ALICE, command))).toEqual([expect.stringContaining('overrides')]);
+  });
+
+  test('the admins are told once if wrong clocks may have ended one', () => {
+    const world = scheduled();
+    post(world, DAVE, cover({ to: '2027-01-04T18:00Z' }));
+    goTo(world, '2027-01-04T20:00Z');
+    expect(toAdmins(goTo(world, NOW))).toEqual([expect.stringContaining("The servers' clocks were ahead")]);
+    expect(toAdmins(goTo(world, Date.parse(NOW) + HOUR_MS))).toEqual([]);
   });
 
   test('one member cannot use up the overrides of a schedule', () => {

@@ -69,6 +69,7 @@ export function presentStateOf(state: ChatState, stored: Schedule, time: number)
   const dueTimes = limits.flatMap((at) => [at - NOTICE_MS, at]).filter((at) => at > time);
   const schedule: Schedule = {
     ...advanced,
+    wasSetBack: undefined,
     notified: takeovers(shifts)
       .filter(({ person }, at, all) => all.findIndex((one) => one.person === person) === at)
       .map(({ person, from }) => ({ person, from })),
@@ -83,7 +84,7 @@ function isOutOfDate(state: ChatState, stored: Schedule, time: number): boolean 
   const { members } = groupNumbered(state, stored.group) as UserGroup;
   const notices = (one: Schedule) => one.notified.map(({ person, from }) => [person, from]);
   const facts = (one: Schedule) => [one.since, one.dueAt, peopleIn(one), notices(one), one.skipped].join(' ');
-  return !schedule || members.join() !== String(onCall) || facts(schedule) !== facts(stored);
+  return !schedule || stored.wasSetBack || members.join() !== String(onCall) || facts(schedule) !== facts(stored);
 }
 
 export function outOfDateSchedules(state: ChatState, { time }: Pick<Now, 'time'>): readonly Schedule[] {
@@ -124,8 +125,17 @@ export function applySchedule(application: Application, stored: Schedule, inform
   const { state, time } = application;
   const group = groupNumbered(state, stored.group) as UserGroup;
   const present = presentStateOf(state, stored, time);
-  reportAbsences(application, group, stored, present?.schedule);
-  if (!present) return void state.table(Schedules).delete(Schedules.key(stored));
+  reportToAdmins(application, group, stored, present?.schedule);
+  if (!present) {
+    for (const person of new Set(stored.overrides.map((one) => one.person)))
+      tellScheduled(
+        application,
+        group,
+        person,
+        () => `The schedule of @${group.name} has ended, and so have your overrides.`,
+      );
+    return void state.table(Schedules).delete(Schedules.key(stored));
+  }
   const { schedule, onCall } = present;
   state.table(Schedules).put(schedule);
   if (group.members.join() !== String(onCall)) handOver(application, group, schedule, onCall);
@@ -137,7 +147,7 @@ export function applySchedule(application: Application, stored: Schedule, inform
   }
 }
 
-function reportAbsences(application: Application, group: UserGroup, before: Schedule, after: Schedule | undefined) {
+function reportToAdmins(application: Application, group: UserGroup, before: Schedule, after: Schedule | undefined) {
   const { state } = application;
   const of = `the schedule of @${group.name}`;
   const lines = peopleIn(before).flatMap((number) => {
@@ -149,6 +159,10 @@ function reportAbsences(application: Application, group: UserGroup, before: Sche
     return isSkipped ? `${person.nick} ${why}, and is skipped in ${of} until that changes.` : [];
   });
   if (!after) lines.push(`Nobody is left in its rotation, so ${of} has ended. Set a new one with /schedule.`);
+  if (before.wasSetBack)
+    lines.push(
+      `The servers' clocks were ahead. Check ${of} with /oncall: a shift may have begun early, or an override be gone.`,
+    );
   if (lines.length > 0) tellAdmins(application, lines.join('\n'));
 }
 

@@ -6,7 +6,14 @@ import type { Request } from '../../rules/application';
 import { command, feature, type Result } from '../../rules/feature';
 import { mayManageGroup, refuseOnCall } from '../../rules/paging-rights';
 import type { Person } from '../../state/people';
-import { hasSameTiming, type Override, type Schedule, Schedules, scheduleOf } from '../../state/schedules';
+import {
+  hasSameTiming,
+  type Override,
+  OverrideRates,
+  type Schedule,
+  Schedules,
+  scheduleOf,
+} from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
 import { VERSION_0_6 } from '../../values/cluster';
@@ -18,6 +25,7 @@ import {
   MAX_OVERRIDES,
   MAX_OVERRIDES_OF_ONE,
   MAX_SHIFT_DAYS,
+  OVERRIDES_PER_HOUR,
 } from '../../values/limits';
 import { formatLocalTime, parseInstant } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
@@ -65,9 +73,9 @@ function nextTurnOf(state: ChatState, schedule: Schedule | undefined, person: nu
 }
 
 /** A sentence about the shifts that somebody still has although they have left the rotation; '' if there are none. */
-function remainingDuty(state: ChatState, schedule: Schedule | undefined, person: number): string {
-  const last = schedule && shiftsOf(schedule, availabilityIn(state)).findLast((one) => one.person === person);
-  return last?.to && schedule ? ` You still have a shift that ends at ${formatTimeIn(schedule, last.to)}.` : '';
+function remainingDuty(state: ChatState, schedule: Schedule, person: number): string {
+  const last = shiftsOf(schedule, availabilityIn(state)).findLast((one) => one.person === person);
+  return last?.to ? ` You still have a shift that ends at ${formatTimeIn(schedule, last.to)}.` : '';
 }
 
 /** Tells everybody whose next turn has moved, except the sender. */
@@ -78,7 +86,8 @@ function tellOfNewShifts(
   after: Schedule | undefined,
 ) {
   const { application, state, person: sender } = request;
-  const people = new Set([...(before?.people ?? []), ...(after?.people ?? [])]);
+  const covering = after ? [] : (before?.overrides.map(({ person }) => person) ?? []);
+  const people = new Set([...(before?.people ?? []), ...(after?.people ?? []), ...covering]);
   application.work.chargeScan(
     sender.key,
     people.size * ((before?.handovers.length ?? 0) + (after?.handovers.length ?? 0)),
@@ -87,10 +96,13 @@ function tellOfNewShifts(
     const from = nextTurnOf(state, after, person);
     const isIn = after?.people.includes(person);
     const isUnchanged = from === nextTurnOf(state, before, person) && isIn === before?.people.includes(person);
-    if (isUnchanged || person === sender.number) continue;
+    if ((after && isUnchanged) || person === sender.number) continue;
     const turn = after && from ? `Your next shift begins at ${formatTimeIn(after, from)}.` : 'You are in its rotation.';
     const what = `${after ? 'set' : 'removed'} the schedule of @${group.name}`;
-    const effect = isIn ? turn : `You are no longer in its rotation.${remainingDuty(state, after, person)}`;
+    const left = after
+      ? `You are no longer in its rotation.${remainingDuty(state, after, person)}`
+      : 'Its later shifts and overrides are cancelled.';
+    const effect = isIn ? turn : left;
     tellScheduled(application, group, person, (nameOf) => `${nameOf(sender.number)} has ${what}. ${effect}`);
   }
 }
@@ -158,6 +170,17 @@ function coveredBy(state: ChatState, without: Schedule, { person, from, to }: Ov
   return [...new Set(shifts.map((one) => one.person))].filter((one) => one !== person);
 }
 
+/** Counts an override against its sender's hourly limit, or refuses it. */
+function countOverride({ application, state, actor, person }: Request, group: UserGroup): Result {
+  if (mayManageGroup(state, actor, group)) return undefined;
+  const now = application.monotonicTime;
+  const row = { group: group.number, person: person.number, addedAt: [] };
+  const { addedAt = [] } = state.table(OverrideRates).get(OverrideRates.key(row)) ?? {};
+  const recent = addedAt.filter((at) => now < at + HOUR_MS);
+  if (recent.length >= OVERRIDES_PER_HOUR) return refuse('overrides-too-often', OVERRIDES_PER_HOUR);
+  state.table(OverrideRates).put({ ...row, addedAt: [...recent, now] });
+}
+
 function formatOverride(schedule: Schedule, { from, to }: Override, time: number): string {
   const start = from <= time ? 'now' : formatTimeIn(schedule, from);
   return `from ${start} until ${formatTimeIn(schedule, to)} (${formatDuration(to - Math.max(from, time))})`;
@@ -175,6 +198,8 @@ const addOverride = command(
     if ('code' in person) return person;
     const span = spanOf(schedule, application.time, written);
     if ('code' in span) return span;
+    const refusal = countOverride(request, group);
+    if (refusal) return refusal;
     const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number };
     const covered = coveredBy(state, schedule, override);
     const when = `in @${group.name} ${formatOverride(schedule, override, application.time)}`;
@@ -236,7 +261,14 @@ export const schedules = feature({
     { ...cancelOverride, ...SINCE },
   ],
   queries: [onCall, shiftList, preview, openAlerts, alertRooms],
-  tables: [Schedules],
+  tables: [Schedules, OverrideRates],
+  triggers: {
+    clockSetBack(state, ms) {
+      const table = state.table(Schedules);
+      for (const one of table.rows())
+        if (one.since > state.time - ms + HOUR_MS) table.put({ ...one, wasSetBack: true });
+    },
+  },
   access: { guests: ['add-override', 'cancel-override', 'on-call', 'shifts', 'open-alerts', 'alert-rooms'] },
   // This runs right after accounts have ended, so that the later steps of that sweep page the right person.
   timedWork: { order: 3, isDue: (state, now) => outOfDateSchedules(state, now).length > 0, run: applySchedules },

@@ -9,7 +9,7 @@ import { AlertGroups, Alerts } from '../../state/alerts';
 import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
-import { Schedules, scheduleOf } from '../../state/schedules';
+import { peopleIn, Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
 import type { Threshold } from '../../values/alerts';
@@ -144,7 +144,10 @@ export const standbyList = query('standby-list', {
     ].map((one) => state.personNumbered(one) as Person);
     const reachable = (people: readonly Person[]) =>
       people.map((one) => personOf(state, one)).filter(({ methods }) => methods.length > 0);
-    const kept = reachable(onCall).slice(0, MAX_ON_CALL);
+    // Somebody who hands over during an outage may have been paged in it, and must be told when it is over.
+    const inRotations = state.table(Schedules).rows().flatMap(peopleIn).filter(availabilityIn(state));
+    const colleagues = inRotations.sort((a, b) => a - b).map((one) => state.personNumbered(one) as Person);
+    const kept = reachable([...new Set([...onCall, ...colleagues.slice(0, MAX_ON_CALL)])]).slice(0, MAX_ON_CALL);
     const otherAdmins = admins.filter(({ number }) => !kept.some(({ person }) => person === number));
     const list = {
       people: [...kept, ...reachable(otherAdmins).slice(0, MAX_PAGED)],

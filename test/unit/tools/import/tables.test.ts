@@ -13,7 +13,7 @@ const APPLIED = 'deletedMessages replacedTexts movedFloors erasedAuthors deleted
 /** Tables that describe the running cluster or operations in progress, and so are not exported. */
 const TRANSIENT = `sessions endedSessions usedKeys pushSender identityProvider terminals alerts lastBackup backupReports incidents
   accountRequests alarms deviceLinks urgentMessages urgentAllowances letters notificationTests monitorAlerts alertCards exportGrants
-  trackedAlerts alertTextChanges pagingCards alertEscalations pagingClock channelOffers pagerSetups pagerRings attemptCounts pageWaits serviceFailures unacceptedPages timelines gapReports
+  trackedAlerts alertTextChanges pagingCards overrideRates alertEscalations pagingClock channelOffers pagerSetups pagerRings attemptCounts pageWaits serviceFailures unacceptedPages timelines gapReports
   refusedRequests secondDismissals watchdogFailures`;
 /** Tables that docs/reference/export.md documents as left out. The time zone is the only personal setting that is exported. */
 const LEFT_OUT = `grants markers conversationMarkers threadReaders markedReplies inbox settled outsideMentions reminders settings locks
