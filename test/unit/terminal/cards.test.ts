@@ -52,7 +52,10 @@ describe('an alert', () => {
 
   test('says in a fourth row why it has paged nobody', () => {
     const quiet = { ...FIRING, whyNoPage: 'its sender has no group to page' };
-    const story = Story.online({ columns: 50, rows: 24 }).hear(alertMessage(2, quiet, DISK));
+    const story = Story.online({ columns: 50, rows: 24 }).hear(
+      alertMessage(2, quiet, DISK),
+      openAlerts([openAlert({ reports: 7, calling: false })]),
+    );
     expect(rowsOf(story).slice(2)).toEqual([
       ' ▌ Only 3 % is left. …',
       ' ▌ paged nobody: its sender has no group to page',
