@@ -38,8 +38,6 @@ const WEBHOOK_ROOM = 'own';
 export const FILES_MS = 15_000;
 /** How long a storm is read. It is below `BODY_MS`, so that the alerts which have arrived by then are posted. */
 export const STORM_MS = 20_000;
-/** The memory that is charged for what `Storm` keeps. */
-const STORM_HELD_BYTES = 7 * 1024 * 1024;
 /** The endings of a webhook's URL that take a message. Senders written for Discord append `slack` or `github`. */
 const MESSAGE_ENDINGS = ['', 'slack', 'github'];
 /** The endings that a job uses besides an exit status, and the methods with which it may request them. */
@@ -133,7 +131,6 @@ async function readRequest(request: PendingRequest, caller: Caller, sender: Send
 async function readStorm(request: PendingRequest, caller: Caller, start: Buffer, isCompressed: boolean) {
   const { clock } = caller.connection.machine;
   await caller.until('valid', request);
-  caller.hold(request, REQUEST_BYTES + start.length + STORM_HELD_BYTES);
   request.setTimeout(BODY_MS, TOO_SLOW);
   const untilMs = clock.monotonicMs() + STORM_MS;
   const chunks = streamBody(request, start, isCompressed);
@@ -142,6 +139,7 @@ async function readStorm(request: PendingRequest, caller: Caller, start: Buffer,
     while (clock.monotonicMs() < untilMs) {
       const { value: chunk } = await request.wait(chunks.next());
       if (!chunk || !(await caller.parse(request, () => storm.write(chunk)))) break;
+      caller.hold(request, REQUEST_BYTES + start.length + storm.heldBytes);
     }
   } finally {
     void chunks.return(undefined);

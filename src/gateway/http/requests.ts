@@ -111,7 +111,10 @@ export class PendingRequest {
     this.clearTimeout();
     const { incoming, outgoing } = this.http;
     // The rest of the body is discarded, so that a client which is still sending gets to read the response.
-    if (!incoming.readableEnded) incoming.removeAllListeners('data').removeAllListeners('readable').resume();
+    // Without a listener for its data, the stream would stop again when an iterator over it ends.
+    const discard = () => {};
+    if (!incoming.readableEnded)
+      incoming.removeAllListeners('data').removeAllListeners('readable').on('data', discard).resume();
     this.send?.(response && !outgoing.headersSent ? response : RESPONSE_ALREADY_SENT);
   }
 }

@@ -34,7 +34,7 @@ interface Ranked {
 /** Keeps the most severe alerts. Within a severity the names take turns, so that one name's flood displaces no other name. */
 class Shortlist {
   private items: Ranked[] = [];
-  private units = 0;
+  units = 0;
 
   constructor(
     private readonly maxItems: number,
@@ -88,6 +88,11 @@ export class Storm {
 
   get hasAlerts(): boolean {
     return this.counts.size > 0;
+  }
+
+  /** Roughly how much memory the kept alerts and the parser use. */
+  get heldBytes(): number {
+    return this.firing.units + this.resolved.units + this.firstResolved.units + MAX_VALUE_BYTES;
   }
 
   /** Reads the next chunk. @returns whether to go on, which is false at a limit and after invalid JSON */

@@ -24,7 +24,9 @@ describe('a job that fails', () => {
   ])('pages at once, and its next success resolves the card, if its webhook %s', (_, create) => {
     const world = create();
     expect(urgencies(must(world, HOOK, FAILED))).toEqual(['1 waiting']);
-    expect(textsOf(world)).toEqual([expect.stringContaining('monitor has failed with exit status 2\nthe disk is full')]);
+    expect(textsOf(world)).toEqual([
+      expect.stringContaining('monitor has failed with exit status 2\nthe disk is full'),
+    ]);
     expect(urgencies(must(world, HOOK, { type: 'heartbeat' }))).toEqual(['1 resolved']);
     expect(cardsOf(world)).toMatchObject([{ alert: { state: 'resolved' } }]);
   });

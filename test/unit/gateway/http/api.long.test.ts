@@ -348,7 +348,9 @@ describe('a webhook that receives alerts from a monitoring system', () => {
       withPrograms(async (scene) => {
         const send = async (status: string) => {
           const { alerts } = JSON.parse(stormOf(300, 1, status));
-          const json = JSON.stringify({ alerts: alerts.map((one: Json) => ({ ...one, imageURL: 'x'.repeat(20_000) })) });
+          const json = JSON.stringify({
+            alerts: alerts.map((one: Json) => ({ ...one, imageURL: 'x'.repeat(20_000) })),
+          });
           const isCompressed = how.includes('compressed');
           const isChunked = how.includes('chunks');
           const bytes = isCompressed ? gzipSync(json, { level: isChunked ? 0 : 1 }) : Buffer.from(json);
@@ -379,7 +381,12 @@ describe('a webhook that receives alerts from a monitoring system', () => {
       expect([await send('/start'), await send('/log')].flat()).toEqual([200, 0, 200, 0]);
       expect([await send('/fail'), await send('/start'), await send('/256')].flat()).toEqual([200, 1, 200, 1, 404, 1]);
       expect(await ask('alert-settings', { nick })).toMatchObject([{ lastAt: 0 }]);
-      for (const [ending, method] of [['', 'GET'], ['/', 'HEAD'], ['/0', 'POST'], ['/slack', 'POST']] as const)
+      for (const [ending, method] of [
+        ['', 'GET'],
+        ['/', 'HEAD'],
+        ['/0', 'POST'],
+        ['/slack', 'POST'],
+      ] as const)
         expect([await send('/1', method), await send(ending, method)].flat()).toEqual([200, 1, 200, 0]);
       expect(await send('/3', 'POST', 'no space')).toEqual([200, 1]);
       expect((await texts())[0]).toContain('has failed with exit status 3\nno space');
@@ -399,16 +406,18 @@ describe('a webhook that receives alerts from a monitoring system', () => {
     [413, '/hooks/TOKEN', 'x'.repeat(6 * MIB)],
     [400, '/v2/enqueue', '{"routing_key": "TOKEN", "payload": "a "quote""}'],
     [413, '/v2/enqueue', `{"routing_key": "TOKEN", "payload": "${'x'.repeat(MIB)}"}`],
-  ])('reports a refusal with %i at %s to the servers, also for its first request, and only once a minute', (status, path, body) =>
-    withPrograms(async ({ url, webhookPath }) => {
-      const post = jest.spyOn(ChatSession.prototype, 'post');
-      const filled = (text: string) => text.replace('TOKEN', webhookPath.replace('/hooks/', ''));
-      for (const _ of [1, 2])
-        expect((await fetch(url + filled(path), { method: 'POST', body: filled(body) })).status).toBe(status);
-      expect(post.mock.calls.map(([command]) => command)).toMatchObject([{ type: 'request-refused', status }]);
-      expect(await post.mock.results[0]?.value).toMatchObject({ type: 'ack' });
-      post.mockRestore();
-    }),
+  ])(
+    'reports a refusal with %i at %s to the servers, also for its first request, and only once a minute',
+    (status, path, body) =>
+      withPrograms(async ({ url, webhookPath }) => {
+        const post = jest.spyOn(ChatSession.prototype, 'post');
+        const filled = (text: string) => text.replace('TOKEN', webhookPath.replace('/hooks/', ''));
+        for (const _ of [1, 2])
+          expect((await fetch(url + filled(path), { method: 'POST', body: filled(body) })).status).toBe(status);
+        expect(post.mock.calls.map(([command]) => command)).toMatchObject([{ type: 'request-refused', status }]);
+        expect(await post.mock.results[0]?.value).toMatchObject({ type: 'ack' });
+        post.mockRestore();
+      }),
   );
 
   test('counts each request as a heartbeat if the webhook is configured to expect one, unless the request only resolves alerts', () =>

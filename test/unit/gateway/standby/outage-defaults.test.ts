@@ -29,7 +29,15 @@ test('an acknowledged alert pages again if a sender that does not repeat reports
 });
 
 test("a job's failure pages, and its success is noted only if it ends a failure", () => {
-  const webhook = { author: 1, nick: 'job', secretIds: [], snoozedUntil: 0, mayShowTitles: true, levels: [], owned: [] };
+  const webhook = {
+    author: 1,
+    nick: 'job',
+    secretIds: [],
+    snoozedUntil: 0,
+    mayShowTitles: true,
+    levels: [],
+    owned: [],
+  };
   const outage = Outage.begin(0);
   const add = (state: AlertEvent['state']) => {
     const alerts = [{ key: HEARTBEAT_KEY, state, severity: 'critical', label: '' }] as const;

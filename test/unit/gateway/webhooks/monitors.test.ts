@@ -15,7 +15,8 @@ import { allOf } from './steps';
 
 const TEXT_BYTES = 65_536;
 const read = (payload: object) => readWebhook(Buffer.from(JSON.stringify(payload)), 'application/json', TEXT_BYTES);
-const reportOf = (message: WebhookMessage | undefined) => (message?.reports && allOf(message.reports)[0]) as AlertReport;
+const reportOf = (message: WebhookMessage | undefined) =>
+  (message?.reports && allOf(message.reports)[0]) as AlertReport;
 const reportOfEvent = (json: string) => readEvent(JSON.parse(json), '', TEXT_BYTES).report;
 const mentionsIn = (text: string) => findMentions(text, () => 1).mentions;
 
@@ -80,7 +81,10 @@ test.each([
 });
 
 test("a job's output is cut to its last whole lines, and becomes valid text that mentions nobody", () => {
-  const body = Buffer.concat([Buffer.from('a line\n'.repeat(9000)), Buffer.from('\x1b[31m\0\xff @bob: full\n', 'latin1')]);
+  const body = Buffer.concat([
+    Buffer.from('a line\n'.repeat(9000)),
+    Buffer.from('\x1b[31m\0\xff @bob: full\n', 'latin1'),
+  ]);
   const output = endOfOutput(body, TEXT_BYTES);
   expect(output).toMatch(/^…\na line\n.*full$/s);
   expect([utf8Length(output) < 4096, mentionsIn(output)]).toEqual([true, []]);
@@ -89,7 +93,11 @@ test("a job's output is cut to its last whole lines, and becomes valid text that
 
 describe('a storm', () => {
   const alertsOf = (count: number, alertname: string, severity: string, status = 'firing') =>
-    Array.from({ length: count }, (_, at) => ({ status, labels: { alertname, severity }, fingerprint: alertname + at }));
+    Array.from({ length: count }, (_, at) => ({
+      status,
+      labels: { alertname, severity },
+      fingerprint: alertname + at,
+    }));
 
   function eventsIn(json: string) {
     const storm = new Storm();
