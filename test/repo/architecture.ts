@@ -258,7 +258,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'tools/backup': 'all',
   },
   'gateway/webhooks': {
-    lib: ['crypto', 'format', 'multimap'],
+    lib: ['bounded-map', 'crypto', 'format', 'multimap'],
     'gateway/http': ['error', 'parse-json', 'charset'],
     chat: ['values/alerts', 'values/cards', 'values/text', 'values/mentions'],
     client: ['text/emoji', 'text/folding', 'text/markdown', 'text/sanitize', 'text/slack/'],

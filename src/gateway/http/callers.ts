@@ -17,7 +17,6 @@ import { clipped } from '../../chat/values/text';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
-import { sanitize } from '../../client/text/sanitize';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { setBounded } from '../../lib/bounded-map';
 import { deferred } from '../../lib/deferred';
@@ -147,7 +146,7 @@ export class Callers {
     const isOutage = status === 503 && message !== DELAYED.message;
     if (!caller.isValid || code === BAD_TOKEN.code || isOutage || nowMs < caller.reportedMs + MINUTE_MS) return;
     caller.reportedMs = nowMs;
-    const reason = clipped(sanitize(message), MAX_REFUSAL_UNITS);
+    const reason = clipped(message.replace(/[\p{C}\s]/gu, ' '), MAX_REFUSAL_UNITS);
     this.log?.warn(`a request to the webhook ${caller.session.nick} was refused with the status ${status}`);
     void caller.session.post({ type: 'request-refused', status, reason });
   }

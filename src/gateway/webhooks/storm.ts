@@ -4,7 +4,7 @@
  */
 
 import { JSONParser } from '@streamparser/json';
-import { type AlertReport, MAX_ALERTS, SEVERITIES } from '../../chat/values/alerts';
+import { type AlertReport, SEVERITIES } from '../../chat/values/alerts';
 import { type Fields, fieldsOf, stringOf } from '../../client/text/slack/json';
 import { setBounded } from '../../lib/bounded-map';
 import type { Steps } from '../http/pacer';
@@ -19,7 +19,7 @@ const MAX_VALUE_BYTES = 256 * 1024;
 const MAX_STORM_ALERTS = 6000;
 const ALERTS_UNITS = 4 * 1024 * 1024;
 /** More keys of resolved alerts are kept than the servers have rows for, because it is unknown which of them have a row. */
-const MAX_RESOLVED_KEYS = 4 * MAX_ALERTS.ofOne;
+const MAX_RESOLVED_KEYS = 32_768;
 const KEYS_UNITS = 1024 * 1024;
 const MAX_COUNTED_NAMES = 1000;
 const FIELDS = ['groupKey', 'truncatedAlerts', 'externalURL', 'title'];

@@ -13,6 +13,7 @@ import { mayRead } from '../../rules/visibility';
 import { type AlertCard, AlertCards, AlertGroups, Alerts } from '../../state/alerts';
 import { PagingCards, PagingSettings } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
+import { RefusedRequests } from '../../state/refused-requests';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNamed, groupNumbered } from '../../state/user-groups';
@@ -21,9 +22,9 @@ import {
   type AlertReport,
   HEARTBEAT_KEY,
   highestSeverity,
+  isStale,
   SEVERITIES,
   Severity,
-  isStale,
   severityOfThreshold,
   Threshold,
   titleOfCard,
@@ -51,7 +52,7 @@ import {
   takeSuccess,
 } from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
-import { onRequestAccepted, RefusedRequests, reportRefusal } from './refused-requests';
+import { onRequestAccepted, reportRefusal } from './refused-requests';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
 import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
 import { dueTextChanges } from './text-changes';
