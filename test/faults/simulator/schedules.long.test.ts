@@ -62,7 +62,7 @@ test('handovers survive the loss of a leader and of the majority, a standby page
 
   // The leader dies just before the first handover.
   setClocksTo(first - 100);
-  const leaderHost = () => hosts[cluster.servers.findIndex((one) => one === cluster.leader)];
+  const leaderHost = () => hosts[cluster.servers.findIndex(({ id }) => id === cluster.leader?.id)];
   leaderHost()?.killServer();
   await reach(() => relieved.length > 0);
   for (const host of hosts) host.start();

@@ -4,7 +4,13 @@ import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { nextExtension } from '../../../src/chat/features/on-call/handover-times';
 import { Schedules } from '../../../src/chat/state/schedules';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
-import { DAY_MS, HOUR_MS, MAX_OVERRIDES, MAX_OVERRIDES_OF_ONE, OVERRIDES_PER_HOUR } from '../../../src/chat/values/limits';
+import {
+  DAY_MS,
+  HOUR_MS,
+  MAX_OVERRIDES,
+  MAX_OVERRIDES_OF_ONE,
+  OVERRIDES_PER_HOUR,
+} from '../../../src/chat/values/limits';
 import { withShiftsAt } from '../../../src/chat/values/standby';
 import { keyFor } from '../../support/people';
 import { monitored, report } from './monitor';
@@ -476,7 +482,10 @@ describe('overrides', () => {
       expect(answerTo(world, DAVE, cover())).toBe('ok');
       post(world, DAVE, cancel(world));
     }
-    expect([answerTo(world, DAVE, cover()), answerTo(world, CAROL, cover())]).toEqual([expect.stringContaining('in this hour'), 'ok']);
+    expect([answerTo(world, DAVE, cover()), answerTo(world, CAROL, cover())]).toEqual([
+      expect.stringContaining('in this hour'),
+      'ok',
+    ]);
     world.timeMs += HOUR_MS;
     expect(answerTo(world, DAVE, cover())).toBe('ok');
   });

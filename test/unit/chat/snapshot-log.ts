@@ -137,6 +137,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       }),
       fc.record({ type: fc.constant('set-group-fallback'), group, fallback: group, afterMinutes: fc.constant(1) }),
       fc.record({ type: fc.constantFrom('remove-group', 'remove-schedule', 'add-override'), group }),
+      fc.record({ type: fc.constant('cancel-override'), group, override: fc.nat(20) }),
       fc
         .record({ group, nicks: fc.array(nick, { maxLength: 2 }) })
         .map((one) => ({ type: 'set-schedule' as const, ...one, ...TIMING })),
