@@ -169,4 +169,14 @@ describe('the alerts that a card has no room for', () => {
     expect(reports.flat().filter(({ label }) => !found.includes(label))).toEqual([]);
     expect(roomOf(world).filter((text) => text.includes('example.org'))).toHaveLength(1);
   });
+
+  test('are found too if they begin and end between two updates of the summary card', () => {
+    const world = monitored();
+    const [first, brief] = [hosts(0, 1), hosts(1, 41)];
+    for (const alerts of [first, brief, brief.map((one) => ({ ...one, state: 'resolved' as const }))])
+      report(world, alerts, { card: undefined });
+    pass(world, MINUTE_MS);
+    const found = searchable(world).join('\n');
+    expect([...first, ...brief].filter(({ label }) => !found.includes(label))).toEqual([]);
+  });
 });

@@ -186,7 +186,8 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   const searchable = state.isEnabled(VERSION_0_6) && (Boolean(replaced) || (isForgetful && named.length > 0));
   reply(application, card, lines.join('\n'), { inRoom: isBack, searchable });
 
-  const arrived = news.filter((one) => one.state === 'firing' || one.reports === 0);
+  // A summary card collects its changes, so an alert that has ended may never have been shown.
+  const arrived = news.filter((one) => one.state === 'firing' || one.reports === 0 || card.cardKey === SUMMARY);
   // When a card outgrows its list, the alerts that it has listed so far may drop out of it too.
   const unlisted = all.length - arrived.length <= MAX_LISTED_ALERTS ? all : arrived;
   const inReply = named.slice(0, MAX_LISTED_ALERTS);
