@@ -77,10 +77,14 @@ export const GAP_KEY = 'synod-gap';
 export const OVERFLOW_KEY = '';
 /** The key of the alert that says that a heartbeat is missing, or that a job has failed. */
 export const HEARTBEAT_KEY = 'synod-heartbeat';
+/** The key of the alert that stands for the part of a storm that could not be read (ADR 106). */
+export const UNREAD_KEY = 'synod-unread';
+/** The `cardKey` of a report that applies only to alerts which have a row. It carries the resolved alerts of a storm. */
+export const KNOWN_ONLY_KEY = 'synod-known-only';
 
 /** Whether an alert is resolved as soon as somebody owns it, because no monitor will report its end. */
 export function resolvesItself(key: string): boolean {
-  return key === TEST_KEY || key === GAP_KEY;
+  return key === TEST_KEY || key === GAP_KEY || key === UNREAD_KEY;
 }
 
 /** The key of an alert or a card in its table. `author` is a numeric ID, and `room` a room's key. */

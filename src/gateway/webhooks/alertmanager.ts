@@ -65,12 +65,11 @@ export function isAlert(value: unknown): boolean {
   return Boolean(fieldsOf(value).labels);
 }
 
-/** What a payload lacks because its request was too large (storm.ts). */
+/** How many firing alerts a payload lacks because its request was too large (storm.ts). */
 export interface Omitted {
-  /** The keys of resolved alerts. */
-  readonly resolved: readonly string[];
-  /** The label of the alert that stands for the missing firing ones; '' if none is missing. */
-  readonly label: string;
+  readonly count: number;
+  /** The counts by `alertKeyOf` of the alerts' name. Some names may be missing. */
+  readonly byName: ReadonlyMap<string, number>;
 }
 
 /** Converts an Alertmanager or Grafana payload to alert reports. @returns the reports, the most important first */
@@ -79,7 +78,7 @@ export function* readAlerts(sent: Fields, textBytes: number, omitted?: Omitted):
   const payload = fieldsOf(truncateJson({ truncatedAlerts, externalURL, title, message }, []).value);
   const group = hashOf(stringOf(groupKey));
   const truncated = Number(stringOf(payload.truncatedAlerts));
-  const leftOut = omitted?.label || (truncated > 0 ? `${truncated} more, which the monitor left out` : '');
+  const leftOut = truncated > 0 ? `${truncated} more, which the monitor left out` : '';
   const all: Alert[] = [];
   for (const one of listOf(sent.alerts).filter(isAlert)) {
     all.push(alertOf(fieldsOf(one)));
@@ -88,6 +87,7 @@ export function* readAlerts(sent: Fields, textBytes: number, omitted?: Omitted):
   const byName = new Map<string, Alert[]>();
   for (const alert of all.sort((a, b) => rankOf(b) - rankOf(a)))
     pushTo(byName, alert.labels.get('alertname') ?? '', alert);
+  const counts = omitted && countsOnCards(byName, omitted);
   const reports: Omit<AlertReport, 'urgent'>[] = [];
   const others: AlertEvent[] = [];
   for (const [name, alerts] of byName) {
@@ -99,10 +99,31 @@ export function* readAlerts(sent: Fields, textBytes: number, omitted?: Omitted):
     }
     const cardKey = hashOf([group, name]);
     const card = cardOf(name, alerts, payload, textBytes);
-    reports.push({ card, cardKey, alerts: [...events, truncationOf(cardKey, events, leftOut)] });
+    const missing = [counts?.get(name), leftOut].filter(Boolean).join('; ');
+    reports.push({ card, cardKey, alerts: [...events, truncationOf(cardKey, events, missing)] });
   }
-  for (const key of omitted?.resolved ?? []) others.push({ key, state: 'resolved', severity: 'info', label: '' });
   return [...reports, { alerts: others }].flatMap((one) => split({ ...one, urgent: false }, textBytes));
+}
+
+/**
+ * Says for each name with a firing card how many of its alerts were omitted. Those whose names have no such card are counted once, if
+ * possible on a card that is incomplete anyway.
+ */
+function countsOnCards(byName: ReadonlyMap<string, readonly Alert[]>, omitted: Omitted): Texts {
+  const cards = [...byName]
+    .slice(0, MAX_NAMES_WITH_CARDS)
+    .filter(([, [first]]) => first?.event.state === 'firing')
+    .map(([name]) => ({ name, count: omitted.byName.get(alertKeyOf(name)) ?? 0 }));
+  const rest = cards.reduce((left, { count }) => left - count, omitted.count);
+  const withRest = rest > 0 ? (cards.findLast(({ count }) => count > 0) ?? cards.at(-1)) : undefined;
+  const labels = new Map<string, string>();
+  for (const card of cards) {
+    const parts = [card.count > 0 && `${card.count} more`, card === withRest && `${rest} with other names`].filter(
+      Boolean,
+    );
+    if (parts.length > 0) labels.set(card.name, `${parts.join(' and ')}, for which the request was too large`);
+  }
+  return labels;
 }
 
 /** Reads an alert's key, state, severity and times. They come from the untruncated input, so that no size limit can change them. */
@@ -273,7 +294,7 @@ function truncationOf(cardKey: string, alerts: readonly AlertEvent[], label: str
 }
 
 /** Splits a large report into several. Each has at most half the message size limit in alerts, so that it fits a request with its card. */
-function split(report: AlertReport, textBytes: number): readonly AlertReport[] {
+export function split(report: AlertReport, textBytes: number): readonly AlertReport[] {
   const parts: AlertEvent[][] = [];
   let freeBytes = 0;
   for (const event of report.alerts) {

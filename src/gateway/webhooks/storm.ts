@@ -4,12 +4,12 @@
  */
 
 import { JSONParser } from '@streamparser/json';
-import { type AlertReport, SEVERITIES } from '../../chat/values/alerts';
+import { type AlertEvent, type AlertReport, KNOWN_ONLY_KEY, SEVERITIES, UNREAD_KEY } from '../../chat/values/alerts';
 import { type Fields, fieldsOf, stringOf } from '../../client/text/slack/json';
 import { setBounded } from '../../lib/bounded-map';
 import type { Steps } from '../http/pacer';
-import { eventOf, isAlert, MAX_NAMES_WITH_CARDS, readAlerts } from './alertmanager';
-import { alertKeyOf } from './alerts';
+import { eventOf, isAlert, MAX_NAMES_WITH_CARDS, readAlerts, split } from './alertmanager';
+import { alertCard, alertKeyOf } from './alerts';
 
 /** How much of a payload is read, after decompression. */
 const MAX_STORM_BYTES = 256 * 1024 * 1024;
@@ -20,11 +20,15 @@ const MAX_STORM_ALERTS = 6000;
 const ALERTS_UNITS = 4 * 1024 * 1024;
 /** More keys of resolved alerts are kept than the servers have rows for, because it is unknown which of them have a row. */
 const MAX_RESOLVED_KEYS = 32_768;
-const KEYS_UNITS = 1024 * 1024;
+const KEYS_UNITS = 2 * 1024 * 1024;
 const MAX_COUNTED_NAMES = 1000;
 const FIELDS = ['groupKey', 'truncatedAlerts', 'externalURL', 'title'];
+const UNREAD_CARD = {
+  title: 'Some alerts could not be read',
+  text: 'A large request from the monitor was cut short, or could not be read to its end. Look at the monitor for the missing alerts.',
+};
 
-/** An alert as JSON, or its key. `severity` is an index of `SEVERITIES`, and `place` counts the earlier alerts of its kind. */
+/** An alert as JSON, or only its key and times. `severity` is an index of `SEVERITIES`, and `place` counts the earlier alerts of its kind. */
 interface Ranked {
   readonly text: string;
   readonly severity: number;
@@ -68,10 +72,11 @@ export class Storm {
   private readonly firstResolved = new Shortlist(MAX_NAMES_WITH_CARDS, MAX_VALUE_BYTES);
   /** How many alerts have come with each state, severity and name. */
   private readonly counts = new Map<string, number>();
+  private readonly firingByName = new Map<string, number>();
   private firingCount = 0;
   private bytes = 0;
   private bytesAtLastValue = 0;
-  /** Whether the list of alerts was read to its end. Grafana's long `message` after it need not be. */
+  /** Whether the list of alerts and `groupKey` were read. Grafana's long `message` after them need not be. */
   private isComplete = false;
 
   constructor() {
@@ -82,7 +87,7 @@ export class Storm {
       this.bytesAtLastValue = this.bytes;
       if (stack.length > 1) return isAlert(value) ? this.add(fieldsOf(value)) : undefined;
       this.fields[key as string] = stringOf(value);
-      this.isComplete = this.hasAlerts;
+      this.isComplete = this.hasAlerts && 'groupKey' in this.fields;
     };
   }
 
@@ -110,25 +115,48 @@ export class Storm {
   *reports(textBytes: number): Steps<readonly AlertReport[]> {
     const alerts: Fields[] = [];
     const firing = this.firing.best();
+    const byName = new Map(this.firingByName);
     for (const text of [...firing, ...this.firstResolved.best()]) {
-      alerts.push(JSON.parse(text));
+      const alert: Fields = JSON.parse(text);
+      alerts.push(alert);
+      const name = nameOf(alert);
+      if (alert.status !== 'resolved' && byName.has(name)) byName.set(name, (byName.get(name) as number) - 1);
       yield;
     }
-    const dropped = this.firingCount - firing.length;
-    const count = dropped + (Number(this.fields.truncatedAlerts) || 0);
-    const counted = dropped > 0 ? `${count} more, for which the request was too large` : '';
-    const label = this.isComplete ? counted : `${counted || 'more'}; the end of the request could not be read`;
-    return yield* readAlerts({ ...this.fields, alerts }, textBytes, { resolved: this.resolved.best(), label });
+    const count = this.firingCount - firing.length;
+    // The key of a card's count depends on `groupKey`, which comes after the alerts. Without it, no later request would resolve the count.
+    const reports = yield* readAlerts(
+      { ...this.fields, alerts },
+      textBytes,
+      this.isComplete ? { count, byName } : undefined,
+    );
+    const ended: AlertEvent[] = [];
+    for (const text of this.resolved.best()) {
+      const [key, startsAt, endsAt] = JSON.parse(text);
+      ended.push({
+        key,
+        state: 'resolved',
+        severity: 'info',
+        label: '',
+        startsAt: startsAt || undefined,
+        endsAt: endsAt || undefined,
+      });
+      yield;
+    }
+    if (this.isComplete) ended.push({ key: UNREAD_KEY, state: 'resolved', severity: 'info', label: '' });
+    const ends = split({ alerts: ended, cardKey: KNOWN_ONLY_KEY, urgent: false }, textBytes);
+    return [...(this.isComplete ? [] : [unreadReport(textBytes)]), ...reports, ...ends];
   }
 
   private add(alert: Fields): void {
-    const { key, state, severity: name } = eventOf(alert);
-    const kind = alertKeyOf(`${state} ${name} ${stringOf(fieldsOf(alert.labels).alertname)}`);
+    const { key, state, severity: level, ...times } = eventOf(alert);
+    const name = nameOf(alert);
+    const kind = `${state} ${level} ${name}`;
     const place = this.counts.get(kind) ?? 0;
     setBounded(this.counts, kind, place + 1, MAX_COUNTED_NAMES);
-    const severity = SEVERITIES.indexOf(name);
+    const severity = SEVERITIES.indexOf(level);
     if (state === 'resolved') {
-      this.resolved.add({ text: key, severity, place });
+      this.resolved.add({ text: JSON.stringify([key, times.startsAt, times.endsAt]), severity, place });
       if (place === 0) this.firstResolved.add({ text: JSON.stringify(alert), severity, place });
       return;
     }
@@ -137,5 +165,17 @@ export class Storm {
     const kept = place === 0 ? alert : { labels, annotations, values, startsAt, fingerprint };
     this.firing.add({ text: JSON.stringify(kept), severity, place });
     this.firingCount += 1;
+    if (this.firingByName.size < MAX_COUNTED_NAMES || this.firingByName.has(name))
+      this.firingByName.set(name, (this.firingByName.get(name) ?? 0) + 1);
   }
+}
+
+function nameOf({ labels }: Fields): string {
+  return alertKeyOf(stringOf(fieldsOf(labels).alertname));
+}
+
+/** Builds the alert that stands for those which could not be read. It is critical, because any of them may be. */
+function unreadReport(textBytes: number): AlertReport {
+  const alerts = [{ key: UNREAD_KEY, state: 'firing', severity: 'critical', label: '' }] as const;
+  return { alerts, card: alertCard(UNREAD_CARD, textBytes, false), cardKey: UNREAD_KEY, urgent: false };
 }

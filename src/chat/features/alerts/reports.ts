@@ -23,6 +23,7 @@ import {
   highestSeverity,
   isAtLeast,
   isSentOnce,
+  KNOWN_ONLY_KEY,
   MAX_ALERT_CARDS,
   MAX_ALERT_LABEL_UNITS,
   MAX_ALERTS,
@@ -153,8 +154,8 @@ export function applyReport(
   report: AlertReport,
   resolution?: Resolution,
 ): void {
-  const reader = new ReportReader(application, author, room, report);
-  for (const event of report.alerts) reader.take(event);
+  const reader = new ReportReader(application, author, room, applicablePart(application.state, author, room, report));
+  for (const event of reader.report.alerts) reader.take(event);
   reader.takeTexts();
   // Charge for the rows, so that in a storm of alerts further reports wait for later rounds, and do not stall the
   // servers.
@@ -164,6 +165,13 @@ export function applyReport(
   if (application.state.isEnabled(VERSION_0_6)) return publishAndPage(application, reader, mentioned, publish);
   for (const one of reader.changed) publishAndPageOnce(application, one, { urgent: report.urgent, mentioned }, publish);
   for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);
+}
+
+/** Removes the unknown alerts from a report that is marked with `KNOWN_ONLY_KEY`, so that they take no rows and displace none. */
+function applicablePart(state: ChatState, author: Author, room: string, report: AlertReport): AlertReport {
+  if (report.cardKey !== KNOWN_ONLY_KEY || !state.isEnabled(VERSION_0_6)) return report;
+  const alerts = report.alerts.filter(({ key }) => state.table(Alerts).has(alertKey(author.number, room, key)));
+  return { ...report, alerts };
 }
 
 /** Writes the alerts of one report to their table, and collects the cards that they change. */

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
+import { Alerts } from '../../../../src/chat/state/alerts';
 import { type AlertReport, isSentOnce, textOfReport } from '../../../../src/chat/values/alerts';
 import { findMentions } from '../../../../src/chat/values/mentions';
 import { refuseText, utf8Length } from '../../../../src/chat/values/text';
@@ -10,6 +11,9 @@ import { readEvent } from '../../../../src/gateway/webhooks/pagerduty';
 import { readForm, readWebhook, type WebhookMessage } from '../../../../src/gateway/webhooks/parse';
 import { Storm } from '../../../../src/gateway/webhooks/storm';
 import { kumaNoticeOf } from '../../../../src/gateway/webhooks/uptime-kuma';
+import { cardsOf, HOOK, monitored, openAlerts, pass, START_MS, urgencies } from '../../chat/monitor';
+import { post } from '../../chat/on-call';
+import { BOB, type World } from '../../chat/world';
 import recorded from './alert-requests.json';
 import { allOf } from './steps';
 
@@ -99,12 +103,23 @@ describe('a storm', () => {
       fingerprint: alertname + at,
     }));
 
-  function eventsIn(json: string) {
+  function reportsIn(json: string) {
     const storm = new Storm();
     const body = Buffer.from(json);
     for (let at = 0; at < body.length && storm.write(body.subarray(at, at + 9999)); ) at += 9999;
-    return allOf(storm.reports(TEXT_BYTES)).flatMap(({ alerts }) => alerts);
+    return allOf(storm.reports(TEXT_BYTES));
   }
+
+  const eventsIn = (json: string) => reportsIn(json).flatMap(({ alerts }) => alerts);
+  const bodyOf = (...alerts: readonly object[][]) => JSON.stringify({ alerts: alerts.flat(), groupKey: 'group' });
+  const send = (world: World, json: string) => ({
+    events: reportsIn(json).flatMap((one) => post(world, HOOK, { type: 'alert', room: 'lobby', ...one }).events),
+  });
+  const firingKeysOf = (world: World) => openAlerts(world).map(({ key }) => key);
+  const countsIn = (json: string) =>
+    reportsIn(json).flatMap(({ card, alerts }) =>
+      alerts.flatMap(({ state, label }) => (state === 'firing' && label ? `${card?.title}: ${label}` : [])),
+    );
 
   test('keeps the critical, the rare and the resolved alerts at its end, and counts those that it drops', () => {
     const alerts = [
@@ -117,17 +132,73 @@ describe('a storm', () => {
     const countOf = (name: string) => new Set(events.flatMap(({ key }) => (key.startsWith(name) ? key : []))).size;
     expect(['Pod', 'Rare', 'Db', 'Over'].map(countOf)).toEqual([5900, 1, 99, 500]);
     expect(events).toContainEqual(
-      expect.objectContaining({ state: 'firing', label: '2105 more, for which the request was too large' }),
+      expect.objectContaining({
+        state: 'firing',
+        label: '2100 more, for which the request was too large; 5 more, which the monitor left out',
+      }),
     );
   });
 
-  test('keeps the alerts before a cut or an oversized value, and says so unless the list was complete', () => {
-    const alerts = alertsOf(2, 'Pod', 'critical');
-    const long = 'x'.repeat(300_000);
-    const labelsIn = (json: string) => eventsIn(json).flatMap(({ state, label }) => (state === 'firing' ? label : []));
-    const cut = ['', '', 'more; the end of the request could not be read'];
-    expect(labelsIn(JSON.stringify({ alerts }).slice(0, -2))).toEqual(cut);
-    expect(labelsIn(JSON.stringify({ alerts: [...alerts, { labels: { long } }] }))).toEqual(cut);
-    expect(labelsIn(JSON.stringify({ alerts, groupKey: 'a', message: long }))).toEqual(['', '']);
+  test('counts omitted alerts only on the card of their name', () => {
+    expect(countsIn(bodyOf(alertsOf(1, 'Other', 'critical'), alertsOf(6500, 'Many', 'critical')))).toEqual([
+      'Many: 501 more, for which the request was too large',
+    ]);
+  });
+
+  test('counts the omitted alerts whose names have no card once, on a card that is incomplete anyway', () => {
+    const alerts = [alertsOf(6500, 'Many', 'critical'), alertsOf(1, 'Other', 'critical'), alertsOf(7, 'Low', 'info')];
+    expect(countsIn(bodyOf(...alerts))).toEqual([
+      'Many: 501 more and 7 with other names, for which the request was too large',
+    ]);
+  });
+
+  test('that arrives late does not resolve a newer outage, and adds no rows or cards for unknown alerts', () => {
+    const world = monitored();
+    const iso = (ms: number) => new Date(START_MS + ms).toISOString();
+    const ended = (from: number, to: number) =>
+      bodyOf(
+        alertsOf(600, 'Pod', 'critical', 'resolved').map((one) => ({ ...one, startsAt: iso(from), endsAt: iso(to) })),
+      );
+    send(world, bodyOf([{ ...alertsOf(8, 'Pod', 'critical')[7], startsAt: iso(-1000) }]));
+    send(world, ended(-9000, -5000));
+    expect(firingKeysOf(world)).toEqual(['Pod7']);
+    expect([world.state.table(Alerts).size, cardsOf(world).length]).toEqual([2, 1]);
+    send(world, ended(-1000, 0));
+    expect(firingKeysOf(world)).toEqual([]);
+  });
+
+  test("is complete although Grafana's message after its alerts is too long to read", () => {
+    const json = JSON.stringify({ alerts: alertsOf(1, 'Pod', 'warning'), groupKey: 'a', message: 'x'.repeat(300_000) });
+    expect(eventsIn(json).flatMap(({ key, state }) => (state === 'firing' ? key : []))).toEqual(['Pod0']);
+  });
+
+  const warnings = alertsOf(2, 'Pod', 'warning');
+  const cut = bodyOf(warnings, alertsOf(1, 'Db', 'critical')).slice(0, -40);
+
+  test.each([
+    ['is cut short', cut],
+    ['has a very long annotation', bodyOf(warnings, [{ labels: {}, annotations: { log: 'x'.repeat(400_000) } }])],
+    ['has an alert with too many values', bodyOf(warnings, [{ labels: {}, values: Array(150_000).fill(0) }])],
+  ])('that %s pages, although only warnings were read', (_, json) => {
+    const world = monitored();
+    expect(urgencies(send(world, json))).toEqual(['1 waiting']);
+    expect(firingKeysOf(world).sort()).toEqual(['Pod0', 'Pod1', 'synod-unread']);
+  });
+
+  test('that is cut short, sent again in full and resolved leaves no alert firing', () => {
+    const world = monitored();
+    send(world, cut);
+    send(world, bodyOf(warnings));
+    expect(firingKeysOf(world)).toEqual(['Pod0', 'Pod1']);
+    send(world, bodyOf(alertsOf(2, 'Pod', 'warning', 'resolved')));
+    expect(firingKeysOf(world)).toEqual([]);
+  });
+
+  test('that is cut short and never sent again has its stand-in alert resolved by an acknowledgement', () => {
+    const world = monitored();
+    send(world, cut);
+    world.does(BOB, { type: 'acknowledge', room: 'lobby', index: 1 });
+    pass(world, 60_000);
+    expect(firingKeysOf(world)).toEqual(['Pod0', 'Pod1']);
   });
 });
