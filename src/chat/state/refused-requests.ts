@@ -1,6 +1,6 @@
 /** The table of the webhooks whose requests a gateway has refused (ADR 106). */
 
-import { count, countFrom, type Of, oneOf, record } from '../../lib/schema';
+import { count, countFrom, flag, type Of, oneOf, record } from '../../lib/schema';
 import { VERSION_0_6 } from '../values/cluster';
 import { type Tables, table } from './table';
 
@@ -10,7 +10,14 @@ export const HttpStatus = countFrom(400, 599);
  * A `notice` row holds back further notices to the owner, and a `gap` row is a gap in the coverage of a paging webhook. `at`
  * is the time of the refusal and `endsAt` the end of the row, both on the log's monotonic clock.
  */
-const Refused = record({ author: count, kind: oneOf(['notice', 'gap']), status: HttpStatus, at: count, endsAt: count });
+const Refused = record({
+  author: count,
+  kind: oneOf(['notice', 'gap']),
+  status: HttpStatus,
+  isEmpty: flag,
+  at: count,
+  endsAt: count,
+});
 type Refused = Of<typeof Refused>;
 
 export const refusalKey = ({ author, kind }: Pick<Refused, 'author' | 'kind'>) => `${author} ${kind}`;

@@ -93,6 +93,20 @@ export const MAX_ALERT_LABEL_UNITS = 200;
 export const MAX_ALERTS_IN_REPORT = 500;
 /** The length of the reason that a webhook's owner is given for a refused request. */
 export const MAX_REFUSAL_UNITS = 200;
+/** The HTTP statuses of refusals that others can cause: a moderator who silences a webhook, and a browser that opens its URL. */
+export const HARMLESS_STATUSES = [403, 405];
+
+/** Ranks a refused request, so that it cannot hide a more serious one. `isEmpty` means that it had no body, and lost no alert. */
+export function seriousnessOf({
+  status,
+  isEmpty,
+}: {
+  readonly status: number;
+  readonly isEmpty?: boolean | undefined;
+}): number {
+  if (HARMLESS_STATUSES.includes(status)) return 0;
+  return isEmpty ? 1 : 2;
+}
 /** How many of its alerts a card or a reply lists. */
 export const MAX_LISTED_ALERTS = 8;
 /** An open alert that was not reported for this long is shown as stale. Alertmanager repeats every four hours by default. */

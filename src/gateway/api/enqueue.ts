@@ -4,8 +4,8 @@ import { attempt } from '../../lib/attempt';
 import { hexOf } from '../../lib/format';
 import { type Callers, REQUEST_BYTES } from '../http/callers';
 import { decodeText } from '../http/charset';
-import { fail, type Problem } from '../http/error';
-import { BodyTooLarge, readBodyWithToken } from '../http/input';
+import { fail, HttpError, type Problem } from '../http/error';
+import { BodyTooLarge, encodingOf, MAX_WEBHOOK_BYTES, readBodyWithToken, streamBody } from '../http/input';
 import { parseJson } from '../http/parse-json';
 import type { PendingRequest } from '../http/requests';
 import { orThrow, respond, statusOf } from '../http/responses';
@@ -18,17 +18,30 @@ import { refuseIfValid, say, webhookError } from './webhooks';
 const MAX_EVENT_BYTES = 512 * 1024;
 /** Matches the field and captures its JSON string. JSON allows an escape for any character, also in a field's name. */
 const ROUTING_KEY = new RegExp(String.raw`^"${'routing_key'.replace(/./g, plainOrEscaped)}"\s*:\s*("(?:[^"\\]|\\.)*")`);
-const NO_KEY = "send a JSON object with a webhook's secret as 'routing_key'";
+/** Matches the field at any depth, if its value has the form of a secret. A match is shorter than `OVERLAP` characters. */
+const ANY_ROUTING_KEY = /"routing_key"\s{0,20}:\s{0,20}"(?:synod_)?([2-9a-z]{26}|[2-9a-z]{24})[".]/;
+const OVERLAP = 100;
+/** How much of a compressed event is searched. It is less than of a plain one, because a stranger needs to send only a thousandth. */
+const MAX_INFLATED_BYTES = 2 * MAX_EVENT_BYTES;
+const COMPRESSED: Problem = { code: 'unsupported-type', message: 'send the event without a Content-Encoding' };
+const NO_KEY = "send a valid JSON object with a webhook's secret as 'routing_key'";
 const NOT_JSON = 'the event is not valid JSON; check its quotes and line breaks';
 
 /** Handles one PagerDuty event by posting it as an alert. @throws HttpError, SchemaError */
 export async function enqueue(request: PendingRequest, callers: Callers): Promise<Response> {
   const { headers } = request.http.incoming;
   const body = await readBodyWithToken(request, callers, MAX_EVENT_BYTES, 'send fewer custom_details').catch(
-    (error: unknown) => refuseLargeEvent(request, callers, error),
+    (error: unknown) =>
+      error instanceof BodyTooLarge ? refuseEvent(request, callers, error.start, error) : Promise.reject(error),
   );
   const decoded = () => decodeText(body, headers['content-type'] ?? '');
-  return callers.serveWebhook(routingKeyIn(decoded()) ?? fail('bad-request', NO_KEY), request, async (caller) => {
+  let secret: string;
+  try {
+    secret = routingKeyIn(decoded()) ?? fail('bad-request', NO_KEY);
+  } catch (error) {
+    return refuseEvent(request, callers, body, encodingOf(request) ? new HttpError(COMPRESSED) : error);
+  }
+  return callers.serveWebhook(secret, request, async (caller) => {
     const { limits, machine } = caller.connection;
     caller.hold(request, REQUEST_BYTES + body.length);
     await caller.until(caller.stateForParsing, request);
@@ -48,11 +61,28 @@ export async function enqueue(request: PendingRequest, callers: Callers): Promis
   });
 }
 
-/** Refuses an event that could not be read. If it is too large and its start names a webhook, that webhook's owner is told. */
-async function refuseLargeEvent(request: PendingRequest, callers: Callers, error: unknown): Promise<never> {
-  const secret = error instanceof BodyTooLarge && routingKeyIn(error.start.toString());
+/** Refuses an event that could not be read. If it names a webhook, that webhook's owner is told. */
+async function refuseEvent(request: PendingRequest, callers: Callers, start: Buffer, error: unknown): Promise<never> {
+  callers.holdWithoutToken(request, REQUEST_BYTES + start.length);
+  const secret = await request
+    .wait(searchForSecret(request, start))
+    .finally(() => callers.holdWithoutToken(request, 0));
   if (secret) await callers.serveWebhook(secret, request, (caller) => refuseIfValid(request, caller, error));
   throw error;
+}
+
+/** Searches a body that may be broken, compressed or too large. Anybody can send one, so only its beginning is searched. */
+async function searchForSecret(request: PendingRequest, start: Buffer): Promise<string | undefined> {
+  const isCompressed = encodingOf(request) !== '';
+  let leftBytes = isCompressed ? MAX_INFLATED_BYTES : MAX_WEBHOOK_BYTES;
+  let text = '';
+  for await (const chunk of streamBody(request, start, isCompressed, !isCompressed)) {
+    text = text.slice(-OVERLAP) + chunk.toString('latin1');
+    leftBytes -= chunk.length;
+    const secret = ANY_ROUTING_KEY.exec(text)?.[1];
+    if (secret || leftBytes <= 0) return secret;
+  }
+  return undefined;
 }
 
 /** Finds `routing_key` without the cost of parsing the JSON. Only a top-level field counts: a nested alert label may have that name. */

@@ -7,11 +7,10 @@ import type { CommandOf, PlainCommand } from '../../chat/api/commands';
 import { safeName } from '../../chat/values/attachments';
 import type { AckEvent, ErrorEvent } from '../../client/session/events';
 import { toDate } from '../../lib/format';
-import { type Caller, REQUEST_BYTES } from '../http/callers';
+import { type Caller, NO_BODY } from '../http/callers';
 import { fail, HttpError, type Problem } from '../http/error';
 import { inMemory, storeFile } from '../http/files';
 import {
-  BODY_MS,
   BodyTooLarge,
   encodingOf,
   type Form,
@@ -20,8 +19,7 @@ import {
   parseForm,
   queryOf,
   readBody,
-  streamBody,
-  TOO_SLOW,
+  readLargeBody,
 } from '../http/input';
 import type { Steps } from '../http/pacer';
 import type { PendingRequest } from '../http/requests';
@@ -36,8 +34,6 @@ import { pagedHeader } from './post-details';
 const WEBHOOK_ROOM = 'own';
 /** The timeout for storing the files of a multipart webhook. After it, the text is posted without them. */
 export const FILES_MS = 15_000;
-/** How long a storm is read. It is below `BODY_MS`, so that the alerts which have arrived by then are posted. */
-export const STORM_MS = 20_000;
 /** The endings of a webhook's URL that take a message. Senders written for Discord append `slack` or `github`. */
 const MESSAGE_ENDINGS = ['', 'slack', 'github'];
 /** The endings that a job uses besides an exit status, and the methods with which it may request them. */
@@ -80,7 +76,7 @@ export async function serveWebhook(request: PendingRequest, caller: Caller, meth
   const isSuccess = ending === '' || exitStatus === 0;
   if (isSuccess) caller.joinLine(request);
   await caller.until(isSuccess ? caller.stateForParsing : 'valid', request);
-  const ack = isSuccess ? await postSuccess(request, caller) : undefined;
+  const ack = isSuccess ? await postSuccess(request, caller, ending === '') : undefined;
   // After a redirect, Alertmanager sends GET without its alerts, and would take a success for their delivery.
   if (ending === '' && !ack) throw new HttpError(ONLY_POST);
   return respond('ok', 'text/plain');
@@ -119,34 +115,13 @@ async function readRequest(request: PendingRequest, caller: Caller, sender: Send
     if (isMultipart(request) || sender.event) return refuseIfValid(request, caller, error);
     // A body that was read whole has too many values to parse at once.
     const start = error instanceof BodyTooLarge ? error.start : (body as Buffer);
-    const storm = await readStorm(request, caller, start, !body && encodingOf(request) !== '');
+    const storm = new Storm();
+    await readLargeBody(request, caller, start, !body && encodingOf(request) !== '', storm);
     if (!storm.hasAlerts) throw error;
     const read = () => ({ text: '', kind: 'message', reports: storm.reports(textBytes) }) as const;
     const message = await caller.parseInSteps(request, converted(read));
     return { message, files: [], body: '', content: [JSON.stringify(message?.commands)] };
   }
-}
-
-/** Reads the alerts of a body that is too large to hold, for at most `STORM_MS`. @throws HttpError */
-async function readStorm(request: PendingRequest, caller: Caller, start: Buffer, isCompressed: boolean) {
-  const { clock } = caller.connection.machine;
-  await caller.until('valid', request);
-  request.setTimeout(BODY_MS, TOO_SLOW);
-  const untilMs = clock.monotonicMs() + STORM_MS;
-  const chunks = streamBody(request, start, isCompressed);
-  const storm = new Storm();
-  try {
-    while (clock.monotonicMs() < untilMs) {
-      const { value: chunk } = await request.wait(chunks.next());
-      if (!chunk || !(await caller.parse(request, () => storm.write(chunk)))) break;
-      caller.hold(request, REQUEST_BYTES + start.length + storm.heldBytes);
-    }
-  } finally {
-    void chunks.return(undefined);
-  }
-  caller.joinLine(request);
-  await caller.until(caller.stateForParsing, request);
-  return storm;
 }
 
 /** Posts a webhook request as a message or as alerts. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
@@ -167,7 +142,7 @@ async function postWebhook(request: PendingRequest, caller: Caller): Promise<Res
         ? await caller.withAlerts(request, commands, () =>
             postAll(request, caller, commands, key, digest).then(orThrow),
           )
-        : ((await postSuccess(request, caller)) ?? fail('bad-request', EMPTY));
+        : ((await postSuccess(request, caller)) ?? fail(NO_BODY.code, body.length === 0 ? NO_BODY.message : EMPTY));
     const isUrgent = message.kind === 'urgent';
     return confirmation(request, caller, text, ack, isUrgent ? await pagedHeader(caller, ack.position) : {});
   }

@@ -9,7 +9,7 @@
 import { createHmac } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { PlainCommand } from '../../chat/api/commands';
-import { type AlertReport, MAX_REFUSAL_UNITS } from '../../chat/values/alerts';
+import { type AlertReport, MAX_REFUSAL_UNITS, seriousnessOf } from '../../chat/values/alerts';
 import { hashOfCode, hashOfKey, lookupIdOf } from '../../chat/values/codes';
 import { MAX_KEEP_MS, MINUTE_MS } from '../../chat/values/limits';
 import type { StandbyWebhook } from '../../chat/values/standby';
@@ -59,6 +59,11 @@ const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 const BAD_TOKEN: Problem = {
   code: 'bad-token',
   message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
+};
+/** The refusal of a webhook's request without a body, which is usually a healthy job whose heartbeat is not set yet. */
+export const NO_BODY: Problem = {
+  code: 'bad-request',
+  message: 'The message is empty. Send a text, or let the webhook expect heartbeats with /webhook heartbeat.',
 };
 const TOO_MUCH = 'too many requests with this token, or of its owner, are still in progress';
 const DELAYED: Problem = {
@@ -144,11 +149,14 @@ export class Callers {
     const nowMs = this.connection.machine.clock.monotonicMs();
     // The standby reports the requests that failed because the cluster was down.
     const isOutage = status === 503 && message !== DELAYED.message;
-    if (!caller.isValid || code === BAD_TOKEN.code || isOutage || nowMs < caller.reportedMs + MINUTE_MS) return;
-    caller.reportedMs = nowMs;
+    if (!caller.isValid || code === BAD_TOKEN.code || isOutage) return;
+    const isEmpty = message === NO_BODY.message;
+    const seriousness = seriousnessOf({ status, isEmpty });
+    if (nowMs < caller.reported.atMs + MINUTE_MS && seriousness <= caller.reported.seriousness) return;
+    caller.reported = { atMs: nowMs, seriousness };
     const reason = clipped(message.replace(/[\p{C}\s]/gu, ' '), MAX_REFUSAL_UNITS);
     this.log?.warn(`a request to the webhook ${caller.session.nick} was refused with the status ${status}`);
-    void caller.session.post({ type: 'request-refused', status, reason });
+    void caller.session.post({ type: 'request-refused', status, reason, isEmpty });
   }
 
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases them. If memory runs short, the request is aborted. */
@@ -210,8 +218,8 @@ export class Caller {
   readonly session: ChatSession;
   /** Whether the servers are delaying this caller's posts because of the rate limit. */
   isSlowed = false;
-  /** When a refused request was last reported to the servers. */
-  reportedMs = Number.NEGATIVE_INFINITY;
+  /** When a refused request was last reported to the servers, and how serious it was. */
+  reported = { atMs: Number.NEGATIVE_INFINITY, seriousness: 0 };
   /** Maps the log position of each of this caller's latest messages to the message's index within its room. */
   readonly posted = new Map<number, { readonly index: number; readonly hasMentions: boolean }>();
   /** For each recent lock request of this API token: whether the lock was lost because the log was rolled back. */

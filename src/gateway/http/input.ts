@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createUnzip, gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Dicer } from '@fastify/busboy';
+import { settledWithin } from '../../lib/machine';
 import { pushTo } from '../../lib/multimap';
 import { type Fields, fromExactJson, SchemaError, type ValuesOf } from '../../lib/schema';
 import { type Caller, type Callers, REQUEST_BYTES } from './callers';
@@ -30,7 +31,9 @@ const SLICE_BYTES = 16 * 1024;
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
 export const BODY_MS = 30_000;
-export const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
+/** How long a body that is too large to hold is read. It is below `BODY_MS`, so that what has arrived by then is posted. */
+export const STREAM_MS = 20_000;
+const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
 const FORM_TOO_LARGE: Problem = {
   code: 'too-large',
   message: `the form is too large: a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`,
@@ -128,14 +131,15 @@ export async function readBody(
 /**
  * Reads a body that is too large to hold, and decompresses it. The sender has to wait while a chunk is not taken.
  * @param start the bytes that `readBody` has received
+ * @param withRest false to read nothing beyond `start`
  * @returns chunks, which end early if the sender disconnects or the compressed data is damaged
  */
-export async function* streamBody(request: PendingRequest, start: Buffer, isCompressed: boolean) {
+export async function* streamBody(request: PendingRequest, start: Buffer, isCompressed: boolean, withRest = true) {
   const { incoming, outgoing } = request.http;
   if (start.length === 0 && incoming.headers.expect !== undefined) outgoing.writeContinue();
   async function* received(): AsyncGenerator<Buffer> {
     for (let at = 0; at < start.length; at += SLICE_BYTES) yield start.subarray(at, at + SLICE_BYTES);
-    if (!incoming.readableEnded) yield* incoming.iterator({ destroyOnReturn: false });
+    if (withRest && !incoming.readableEnded) yield* incoming.iterator({ destroyOnReturn: false });
   }
   try {
     yield* isCompressed
@@ -144,6 +148,44 @@ export async function* streamBody(request: PendingRequest, start: Buffer, isComp
   } catch {
     // The caller notices that its input is incomplete.
   }
+}
+
+/**
+ * Passes a webhook's body that is too large to hold to `reader`, for at most `STREAM_MS` or until `write` returns false. Then
+ * joins the webhook's line.
+ * @throws HttpError
+ */
+export async function readLargeBody(
+  request: PendingRequest,
+  caller: Caller,
+  start: Buffer,
+  isCompressed: boolean,
+  reader: { write(chunk: Buffer): boolean; readonly heldBytes: number },
+): Promise<void> {
+  const { machine } = caller.connection;
+  await caller.until('valid', request);
+  request.setTimeout(BODY_MS, TOO_SLOW);
+  const untilMs = machine.clock.monotonicMs() + STREAM_MS;
+  const chunks = streamBody(request, start, isCompressed);
+  try {
+    for (let leftMs = STREAM_MS; leftMs > 0; leftMs = untilMs - machine.clock.monotonicMs()) {
+      const arrived: Buffer[] = [];
+      await request.wait(
+        settledWithin(
+          leftMs,
+          chunks.next().then(({ value }) => value && arrived.push(value)),
+          machine,
+        ),
+      );
+      const [chunk] = arrived;
+      if (!chunk || !(await caller.parse(request, () => reader.write(chunk)))) break;
+      caller.hold(request, REQUEST_BYTES + start.length + reader.heldBytes);
+    }
+  } finally {
+    void chunks.return(undefined);
+  }
+  caller.joinLine(request);
+  await caller.until(caller.stateForParsing, request);
 }
 
 /**

@@ -84,9 +84,29 @@ describe('a refused request', () => {
       must(world, HOOK, refused(status));
       return gapsOf(world).map(({ isProblem }) => isProblem);
     };
-    expect(problemsAfter(413)).toEqual([false]);
     must(world, ALICE, { type: 'role', who: 'dave', role: 'admin' });
-    expect([413, 403, 405].flatMap(problemsAfter)).toEqual([true, false, false]);
+    expect([403, 405, 413].flatMap(problemsAfter)).toEqual([false, false, true]);
+    must(world, ALICE, { type: 'role', who: 'dave', role: 'member' });
+    expect(problemsAfter(413)).toEqual([false]);
+  });
+
+  test.each([403, 405])('with the status %i neither silences, replaces nor prolongs a more serious one', (status) => {
+    const world = staffed();
+    const told = (one: number) => noticesTo(DAVE, must(world, HOOK, refused(one))).length;
+    expect([status, status, 415, status, 400].map(told)).toEqual([1, 0, 1, 0, 0]);
+    fire(world, { key: 'db' });
+    pass(world, 9 * MINUTE_MS);
+    told(status);
+    expect(gapsOf(world)).toMatchObject([{ text: expect.stringContaining('status 400') }]);
+    pass(world, 2 * MINUTE_MS);
+    expect(gapsOf(world)).toEqual([]);
+  });
+
+  test("without a body, such as a job's success, is told to the owner, but is no gap and silences no other", () => {
+    const world = staffed();
+    const empty: Command = { type: 'request-refused', status: 400, reason: 'empty', isEmpty: true };
+    expect([noticesTo(DAVE, must(world, HOOK, empty)).length, gapsOf(world)]).toEqual([1, []]);
+    expect(noticesTo(DAVE, must(world, HOOK, refused()))).toHaveLength(1);
   });
 
   test('is no gap if the webhook pages nobody', () => {

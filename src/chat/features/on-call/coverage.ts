@@ -27,6 +27,7 @@ import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import type { UserGroup } from '../../state/user-groups';
 import { asPerson } from '../../values/actor';
+import { HARMLESS_STATUSES } from '../../values/alerts';
 import { type CoverageGap, OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MINUTE_MS } from '../../values/limits';
 import { type ContactMethod, channelOf, rulesOf } from '../outbox/contact-methods';
@@ -38,8 +39,6 @@ const MAX_GAPS = 32;
 const MAX_NAMED = 3;
 /** For rate limiting, computing one webhook's coverage costs as much as scanning this many table entries. */
 const ENTRIES_PER_WEBHOOK = 16;
-/** The HTTP statuses of refusals that others can cause: a moderator who silences a webhook, and a browser that opens its URL. */
-const HARMLESS_STATUSES = [403, 405];
 
 /** Somebody who is meant to be paged. Without an `obstacle`, a page would reach a contact method of theirs. */
 export interface Recipient {

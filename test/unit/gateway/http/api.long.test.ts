@@ -1,5 +1,6 @@
 /** Tests webhooks and the HTTP API over real connections, with a gateway on a real cluster. */
 
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -15,7 +16,7 @@ import { DETAILS_MS } from '../../../../src/gateway/api/post-details';
 import { FILES_MS } from '../../../../src/gateway/api/webhooks';
 import { Caller } from '../../../../src/gateway/http/callers';
 import { CHUNK_MS } from '../../../../src/gateway/http/files';
-import { BODY_MS } from '../../../../src/gateway/http/input';
+import { BODY_MS, STREAM_MS } from '../../../../src/gateway/http/input';
 import { Pacer } from '../../../../src/gateway/http/pacer';
 import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../../src/gateway/http/server';
@@ -419,6 +420,86 @@ describe('a webhook that receives alerts from a monitoring system', () => {
         post.mockRestore();
       }),
   );
+
+  /** Returns the refusals that the gateway reports while it serves these requests. */
+  async function refusalsDuring(send: () => Promise<unknown>) {
+    const post = jest.spyOn(ChatSession.prototype, 'post');
+    await send();
+    const commands = post.mock.calls.map(([command]) => command);
+    post.mockRestore();
+    return commands.filter(({ type }) => type === 'request-refused');
+  }
+
+  test("reports a refusal within a minute of a less serious one, such as a browser's or an empty request", () =>
+    withPrograms(async ({ url, webhookPath, webhook }) => {
+      const refusals = await refusalsDuring(async () => {
+        for (const body of [null, null, '', '', '{"text": ', null, ''])
+          await (body === null ? fetch(url + webhookPath) : webhook(body));
+      });
+      expect(refusals).toMatchObject([{ status: 405 }, { status: 400, isEmpty: true }, { isEmpty: false }]);
+    }));
+
+  const keyAfter = (bytes: number) =>
+    `{"payload":{"routing_key":"a","log":"${'x'.repeat(bytes)}"},"routing_key":"TOKEN"}`;
+  test.each<[string, number, number, string, 'gzip' | 'latin1']>([
+    ['follows an odd quote', 400, 1, '{"payload":{"summary":"5" disk"},"routing_key":"TOKEN"}', 'latin1'],
+    ['is in a body that is not UTF-8', 400, 1, '{"routing_key":"TOKEN","client":"é"}', 'latin1'],
+    ['follows 700 KB', 413, 1, keyAfter(700_000), 'latin1'],
+    ['spans two chunks', 415, 1, keyAfter(16 * 1024 - 60), 'gzip'],
+    ['follows 700 KB in a compressed body', 415, 1, keyAfter(700_000), 'gzip'],
+    [
+      'precedes 512 KiB of compressed data',
+      413,
+      1,
+      `{"routing_key":"TOKEN","a":"${randomBytes(MIB).toString('hex')}"}`,
+      'gzip',
+    ],
+    ['is beyond the search', 413, 0, keyAfter(6 * MIB), 'latin1'],
+    ['is beyond the search of a compressed body', 415, 0, keyAfter(2 * MIB), 'gzip'],
+  ])('refuses an event whose routing key %s with %i, and reports %i refusals', (_, status, count, event, encoding) =>
+    withPrograms(async ({ url, webhookPath }) => {
+      const bytes = Buffer.from(event.replace('TOKEN', webhookPath.replace('/hooks/', '')), 'latin1');
+      const sent =
+        encoding === 'gzip' ? { body: gzipSync(bytes), headers: { 'content-encoding': 'gzip' } } : { body: bytes };
+      const send = async () =>
+        expect((await fetch(`${url}/v2/enqueue`, { method: 'POST', ...sent })).status).toBe(status);
+      expect(await refusalsDuring(send)).toMatchObject(Array(count).fill({ status }));
+    }),
+  );
+
+  test("refuses a GET, HEAD or PUT without an ending if it expects no heartbeats, and leaves a job's failure open", () =>
+    withPrograms(async (scene) => {
+      const send = async (ending: string, method: string) => [
+        (await fetch(scene.url + scene.webhookPath + ending, { method })).status,
+        (await monitorOf(scene).open()).length,
+      ];
+      await send('/fail', 'GET');
+      for (const method of ['GET', 'HEAD', 'PUT']) expect(await send('', method)).toEqual([405, 1]);
+      expect(await send('/0', 'GET')).toEqual([200, 0]);
+    }));
+
+  test.each(['with a length', 'in chunks', 'compressed'])(
+    "shows the end of a failure's log of over 5 MiB that is sent %s",
+    (how) =>
+      withPrograms(async ({ url, webhookPath, texts }) => {
+        const log = Buffer.from(`${'log line\n'.repeat(700_000)}the disk is full`);
+        const sent =
+          how === 'compressed'
+            ? { body: gzipSync(log), headers: { 'content-encoding': 'gzip' } }
+            : { body: how === 'in chunks' ? new Blob([log]).stream() : log };
+        expect((await fetch(`${url}${webhookPath}/1`, { method: 'POST', duplex: 'half', ...sent })).status).toBe(200);
+        expect((await texts())[0]).toContain('log line\nthe disk is full');
+      }),
+  );
+
+  test("fires a job's alert although its large log stops arriving", () =>
+    withPrograms(async (scene) => {
+      const client = scene.raw(`POST ${scene.webhookPath}/1 HTTP/1.1\r\nHost: a\r\nContent-Length: ${6 * MIB}\r\n\r\n`);
+      await scene.gateway.fire(STREAM_MS);
+      await until('it is answered', () => client.received !== '');
+      client.socket.destroy();
+      expect((await scene.texts())[0]).toContain('has failed');
+    }));
 
   test('counts each request as a heartbeat if the webhook is configured to expect one, unless the request only resolves alerts', () =>
     withPrograms(async (scene) => {
