@@ -32,8 +32,8 @@ const withFixedMembers = [
     to: 'const severities = wasWaiting ? SEVERITIES.map((severity) => ({ severity, by: "unowned" })) : pagingSeverities(state, author, mentioned ?? earlier);',
   }),
   fault('somebody-outside-the-room-is-not-paged', 7, `${ON_CALL}/coverage.ts`, {
-    from: '!person.rooms.has(room.key) && !mayBeAdded',
-    to: '!person.rooms.has(room.key)',
+    from: 'person.rooms.has(room.key) || mayBeAdded',
+    to: 'person.rooms.has(room.key)',
   }),
   fault('the-fallback-waits-for-somebody-without-a-device', 3, `${ON_CALL}/coverage.ts`, {
     from: 'if (reachesSomebody(level)) afterMs',
