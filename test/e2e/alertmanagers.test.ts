@@ -97,8 +97,9 @@ testWith(
     const { index } = await carol.until((event) => event.type === 'message' && 'alert' in event, 'a card');
     const isUrgentPage = ({ text }: { text: string }) => text.includes('DiskFull');
     await until('a page by mail', () => sink.mails.some(isUrgentPage));
-    const reports = async () => (await ann.query('alerts', { room: 'lobby' }))?.[0]?.reports ?? 0;
-    await until('repetitions', async () => (await reports()) > managers.length * HOSTS.length);
+    const lastReportAt = async () => (await ann.query('alerts', { room: 'lobby' }))?.[0]?.lastAt ?? 0;
+    const firstAt = await lastReportAt();
+    await until('repetitions', async () => (await lastReportAt()) > firstAt + 2000);
 
     const { leader } = await cluster.untilServing();
     const parts = [`server ${leader}`, `gateway ${leader}`, cluster.nameOf('balancer', leader)];

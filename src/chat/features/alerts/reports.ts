@@ -294,7 +294,10 @@ class ReportReader {
     for (const index of new Set(this.repeated.map((one) => one.index))) {
       const [card] = this.state.table(AlertCards).ofMessage({ room: this.room, index });
       if (!card || this.touched.has(index)) continue;
-      const content = (card.cardKey !== SUMMARY && this.report.card) || card.content;
+      const { card: sent, alerts } = this.report;
+      // A sender without a text, such as `synod post --alert KEY`, gives the key as the title. That must not replace a description.
+      const isBare = !sent || alerts.some(({ key }) => key === wordingOf(sent));
+      const content = isBare || card.cardKey === SUMMARY ? card.content : sent;
       const [text, earlier] = [wordingOf(content), wordingOf(card.content)];
       const ofText = text === earlier ? undefined : (noveltyOf(text, earlier) ?? 'values');
       const novelties = [ofText, ...this.takeLabels(card)];
