@@ -42,6 +42,7 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
 
 const NEVER_APPLIED: Readonly<Record<string, string>> = {
   'accept-issuer': 'single sign-on is off',
+  'cancel-override': 'the generator does not know the ID of an override',
   'confirm-mailbox': 'there is no mail server',
   'invite-by-mail': 'there is no mail server',
   'remove-device': 'each person has only one device',

@@ -5,6 +5,7 @@ import type { Command } from '../../../src/chat/api/commands';
 import { PUBLIC_QUERIES, problemIn, type QueryCall } from '../../../src/chat/api/queries';
 import { dueFloor, retentionOf } from '../../../src/chat/state/retention';
 import type { ChatState } from '../../../src/chat/state/state';
+import { DAY_MS } from '../../../src/chat/values/limits';
 import type { ChatSession } from '../../../src/client/session/chat-session';
 import { ignoresAllIn } from '../../../src/client/text/relevance';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
@@ -98,6 +99,11 @@ export class Scene {
   async start(): Promise<void> {
     this.run.cluster.checksRounds = false;
     for (const step of BEGINNING) await this.take(step);
+    const start = new Date(this.run.cluster.wallMs + 2 * DAY_MS).toISOString().slice(0, 16);
+    await this.take([
+      'ann',
+      { type: 'set-schedule', group: 'day', nicks: ['bea', 'gus', 'cat'], start, timeZone: 'UTC' },
+    ]);
     for (let count = 0; count < 100; count += 1) void this.sessions[0]?.post(say('ops', 'filler'));
     await this.take(['ann', say('ops', 'late answer', { target: 1, inRoom: true })]);
     this.windows = [0, 1, 2].map((at) => new Window(this.run, FIRST_ADMIN.number + at));
