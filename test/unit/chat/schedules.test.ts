@@ -442,6 +442,13 @@ describe('overrides', () => {
     expect(shifts(world, 100)).toEqual(expected);
   });
 
+  test('one that spans a handover and an older override is a single shift', () => {
+    const world = scheduled();
+    post(world, BOB, cover({ from: '2027-01-10T12:00Z', to: '2027-01-10T13:00Z' }));
+    post(world, DAVE, cover({ from: '2027-01-10T00:00Z', to: '2027-01-12T00:00Z' }));
+    expect(shifts(world)).toEqual(['bob 01-04T12:00', 'dave 01-10T00:00', 'carol 01-12T00:00', 'dave 01-18T08:00']);
+  });
+
   test('cancelling one gives the shift back, and both are told', () => {
     const world = scheduled();
     post(world, DAVE, cover({ to: '2027-01-04T16:00Z' }));
@@ -539,6 +546,17 @@ describe('people who lose access', () => {
     expect(shifts(world, 2)[1]).toBe('dave 01-11T08:00');
     world.open(id(0xee), '', { code: code('erin') });
     expect(shifts(world, 2)[1]).toBe('erin 01-11T08:00');
+  });
+
+  test('the next person stands in for a present one who cannot sign in, until that one is back', () => {
+    const world = scheduled();
+    world.does(ALICE, { type: 'recover', nick: 'bob', code: code('again') });
+    expect(onCall(world)).toBe('carol');
+    // Carol's own shift follows, so nobody takes over from her at the next handover.
+    expect(rowFor(world)).toMatchObject({ until: Date.parse(MONDAY) + 7 * DAY_MS, next: { nick: 'dave' } });
+    world.open(id(0xbb), '', { code: code('again') });
+    goTo(world, NOW);
+    expect(onCall(world)).toBe('bob');
   });
 
   test('their overrides end with them', () => {
