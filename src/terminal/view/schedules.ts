@@ -6,6 +6,7 @@ import { clockOf, formatDay, isSameDay, localTimeZone } from '../../client/text/
 import { formatReachability, shortIdOf } from '../../client/text/on-call';
 import { counted, toDate } from '../../lib/format';
 import type { ChatModel } from '../../ui/model';
+import { ownFirst } from '../../ui/on-call';
 import { cellsOf, padTo, printableLine, truncate, wrap } from '../state/cells';
 import { type Glyphs, SGR } from './style';
 
@@ -26,7 +27,7 @@ export function summaryRows(
   glyphs: Glyphs,
 ): readonly string[] {
   if (groups.length === 0 || height < 2) return [];
-  const sorted = ownFirst(groups, reader);
+  const sorted = ownFirst(groups, reader.person);
   const rule = SGR.dim + glyphs.rule.repeat(Math.max(0, width - 1)) + SGR.reset;
   const lines = sorted.map((row) => groupRows(row, reader, width));
   const timelines = sorted.map((row) => timelineRows(row, reader, width, glyphs));
@@ -48,7 +49,7 @@ export function scheduleRows(
 ): readonly string[] {
   if (groups.length === 0) return wrap(NO_SCHEDULE, width, '');
   const indented = (text: string, style = '') => style + truncate(INDENT + printableLine(text), width) + SGR.reset;
-  const sections = ownFirst(groups, reader).flatMap((row) => {
+  const sections = ownFirst(groups, reader.person).flatMap((row) => {
     const { shifts, overrides, rotation, fallback } = row;
     const timeline = timelineRows(row, reader, width, glyphs);
     const coming = rotation ? shifts.filter(({ from }) => from < reader.time + SPAN_MS) : [];
@@ -70,11 +71,6 @@ export function scheduleRows(
   });
   const help = `Shifts are in ${localTimeZone()}. /cover takes one over; /help cover says how.`;
   return [...sections, ...wrap(help, width, '').map((row) => SGR.dim + row + SGR.reset)];
-}
-
-function ownFirst(groups: readonly OnCallRow[], { person }: Reader): readonly OnCallRow[] {
-  const isOwn = ({ onCall }: OnCallRow) => Number(onCall.some((one) => one.person === person));
-  return groups.toSorted((a, b) => isOwn(b) - isOwn(a));
 }
 
 /** Renders who is on call for a group and who is next, in one row if they fit. It is red if a page would reach nobody. */

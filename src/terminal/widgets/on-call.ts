@@ -6,6 +6,7 @@ import type { ByName } from '../../chat/values/room-address';
 import type { OpenAlertRow } from '../../chat/values/schedules';
 import { noEffects } from '../../ui/effects';
 import { goToMessage } from '../../ui/goto';
+import { joinsFor } from '../../ui/on-call';
 import { run } from '../../ui/run-command';
 import { closeThread } from '../../ui/thread';
 import { chordOf, type Key, typedBy } from '../state/keys';
@@ -58,7 +59,8 @@ function respond(
   alerts: readonly OpenAlertRow[],
   commandFor: (alert: OpenAlertRow) => ByName<Command>,
 ): WindowUpdated {
-  const rooms = new Set(alerts.flatMap(({ room, mustJoin }) => (mustJoin ? room : [])));
-  const joins = [...rooms].map((room) => ({ type: 'join', room, create: false }) as const);
-  return withChat(state, run(state.chat, { type: 'commands', commands: [...joins, ...alerts.map(commandFor)] }));
+  return withChat(
+    state,
+    run(state.chat, { type: 'commands', commands: [...joinsFor(alerts), ...alerts.map(commandFor)] }),
+  );
 }

@@ -17,7 +17,6 @@ import { counted } from '../../lib/format';
 import { alertView, isTextOnly, noPageText, type OpenAlert, partOf } from '../../ui/cards';
 import type { DisplayedMessage, PastEntry } from '../../ui/room-model';
 import type { Chat } from '../core/chat';
-import type { Choice } from '../core/choice';
 import type { Pane } from '../core/drafts';
 import { Icon, type IconName } from '../core/icon';
 import { addStyles } from '../core/styles';
@@ -26,7 +25,7 @@ import { Profiles } from './avatar';
 import { Blocks } from './markdown';
 import { opensMenu } from './menu';
 import { showThread } from './message-menu';
-import { SNOOZE_LENGTHS } from './snooze-lengths';
+import { snoozeChoices } from './snooze-lengths';
 
 export { updateLinked } from '../../ui/linked-messages';
 export { LinkedMessages } from './linked-messages';
@@ -223,15 +222,10 @@ function SnoozeButton({ chat, message, title = '' }: { chat: Chat; message: Mess
   const { name: room, preview } = chat.model.current;
   if (preview) return null;
   // The menu keeps the revision that was shown when it opened, so it covers no alert that joins the card behind it.
-  const choice = (label: string, minutes: number): Choice => ({
-    icon: minutes > 0 ? 'moon' : 'bell',
-    label,
-    act: () => chat.post({ type: 'snooze', room, index: message.index, minutes, revision: revisionOf(message) }),
-  });
-  const choices = () => [
-    ...SNOOZE_LENGTHS.map(([minutes, length]) => choice(`For ${length}`, minutes)),
-    ...(message.urgency?.until ? [choice('End the snooze', 0)] : []),
-  ];
+  const choices = () =>
+    snoozeChoices(Boolean(message.urgency?.until), (minutes) =>
+      chat.post({ type: 'snooze', room, index: message.index, minutes, revision: revisionOf(message) }),
+    );
   return (
     <button
       type="button"

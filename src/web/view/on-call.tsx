@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import type { OnCallRow } from '../../chat/values/schedules';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { ChatModel } from '../../ui/model';
+import { isOnCall, ownFirst } from '../../ui/on-call';
 import { DialogButton, isGuest } from '../core/catalog';
 import type { Chat } from '../core/chat';
 import { Icon } from '../core/icon';
@@ -25,7 +26,7 @@ export function OnCall({ chat }: { chat: Chat }) {
   if (alerts.refusal) return <p class="empty">{alerts.refusal} A room’s header still leads to its alerts.</p>;
   if (!alerts.rows) return <Loading chat={chat} />;
   const isAdmin = model.profiles?.of(model.person)?.admin === true;
-  const groups = (onCall.rows ?? []).toSorted((a, b) => Number(isOnCall(model, b)) - Number(isOnCall(model, a)));
+  const groups = ownFirst(onCall.rows ?? [], model.person);
   // The offer stands below any alerts, so that it never comes between a page and its row.
   const offer = onCall.rows?.length === 0 && !isGuest(chat) && <NothingSetUp chat={chat} isAdmin={isAdmin} />;
   const hasGroups = groups.length > 0;
@@ -83,15 +84,11 @@ function isOffline({ connection, troubleSince = 0, time }: ChatModel): boolean {
   return connection.state !== 'online' && time - troubleSince >= OFFLINE_DELAY_MS;
 }
 
-function isOnCall({ person }: ChatModel, { onCall }: OnCallRow): boolean {
-  return onCall.some((one) => one.person === person);
-}
-
 /** Says in one line whether the user is on call, or when they will be. It warns them if a page would not reach them. */
 function OwnShift({ chat, groups }: { chat: Chat; groups: readonly OnCallRow[] }) {
   const { person, time } = chat.model;
   const isMe = (one: { person: number }) => one.person === person;
-  const own = groups.filter((row) => isOnCall(chat.model, row));
+  const own = groups.filter((row) => isOnCall(chat.model.person, row));
   const [next] = groups
     .flatMap(({ group, shifts }) => shifts.filter(isMe).map(({ from }) => ({ group, from })))
     .sort((a, b) => a.from - b.from);

@@ -15,6 +15,7 @@ import { counted, formatDuration } from '../../lib/format';
 import type { OpenAlert } from '../../ui/cards';
 import { goToMessage, goToPlace } from '../../ui/goto';
 import type { ChatModel } from '../../ui/model';
+import { joinsFor } from '../../ui/on-call';
 import { idOrName } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
 import { focusRoom } from '../core/focus';
@@ -25,7 +26,7 @@ import styles from '../styles/on-call.css';
 import { momentOf } from './day';
 import { opensMenu } from './menu';
 import { Empty } from './message-card';
-import { SNOOZE_LENGTHS } from './snooze-lengths';
+import { snoozeChoices } from './snooze-lengths';
 import { useLiveRows } from './use-live-rows';
 import { useSteadyList } from './use-steady-list';
 import { useSubscription } from './use-subscription';
@@ -179,14 +180,9 @@ function Responses({ chat, row }: { chat: Chat; row: OpenAlertRow }) {
   const title = sanitizeLine(plainOf(row.title));
   if (!row.mayRespond) return null;
   // The menu keeps the revision that was shown when it opened, so it covers no alert that joins the card behind it.
-  const snooze = (minutes: number) => () =>
+  const snooze = (minutes: number) =>
     respond(chat, minutes > 0 ? 'snoozed' : 'woken', [row], () => ({ type: 'snooze', room, index, minutes, revision }));
-  const lengths = () => [
-    ...SNOOZE_LENGTHS.map(
-      ([minutes, length]) => ({ icon: 'moon', label: `For ${length}`, act: snooze(minutes) }) as const,
-    ),
-    ...(state === 'snoozed' ? [{ icon: 'bell', label: 'End the snooze', act: snooze(0) } as const] : []),
-  ];
+  const lengths = () => snoozeChoices(state === 'snoozed', snooze);
   const button = (label: string, style: string, onClick: (event: Event) => void) => (
     <button key={label} type="button" class={style} aria-label={`${label}: ${title}`} onClick={onClick}>
       {label}
@@ -218,10 +214,10 @@ async function respond(
   commandFor: (row: OpenAlertRow) => Parameters<Chat['requests']['post']>[0],
 ): Promise<void> {
   const [done, failed] = OUTCOMES[outcome];
-  // Only a member of a room can answer its alerts. Commands are applied in order, so the joins need not be awaited.
-  const joined = [...new Set(rows.filter(({ mustJoin }) => mustJoin).map(({ room }) => room))];
-  for (const room of joined) void requests.post({ type: 'join', room, create: false });
-  const remark = joined.length > 0 ? `. You have joined ${joined.map(roomLabel).join(', ')}.` : '';
+  // Commands are applied in order, so the joins need not be awaited.
+  const joins = joinsFor(rows);
+  for (const join of joins) void requests.post(join);
+  const remark = joins.length > 0 ? `. You have joined ${joins.map(({ room }) => roomLabel(room)).join(', ')}.` : '';
   const replies = await Promise.all(rows.map((row) => requests.post(commandFor(row))));
   const named = (some: readonly OpenAlertRow[]) => (some.length > 1 ? `${some.length} alerts` : some[0]?.title);
   const refused = rows.filter((_, at) => replies[at]?.type === 'error');

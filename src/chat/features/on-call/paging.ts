@@ -57,11 +57,10 @@ import {
   reviewAlerts,
   snoozeCard,
 } from './responses';
+import type { Asker } from './user-groups';
 
 const SINCE = { since: VERSION_0_6 };
 const SnoozeMinutes = countTo(MAX_SNOOZE_MINUTES);
-
-type Asker = Pick<Request, 'state' | 'actor'>;
 
 // ---- Acknowledging and snoozing -----------------------------------------------------------------------------------
 

@@ -1,7 +1,6 @@
 /** Checks who may change a schedule, and builds the schedule that a change would give. Commands and their previews share this. */
 
 import { countFrom, listOf, nameOrId, optional, textTo, type ValuesOf } from '../../../lib/schema';
-import type { Request } from '../../rules/application';
 import { mayManageGroup, refuseOnCall } from '../../rules/paging-rights';
 import { maySeeGroups } from '../../rules/visibility';
 import type { Person } from '../../state/people';
@@ -20,11 +19,11 @@ import { isLocalTime } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
 import { Settings, TimeZone } from '../settings/settings';
 import { advance, availabilityIn, regularPerson, rotated } from './shifts';
+import type { Asker } from './user-groups';
 import { findMembers, groupToManage, withoutAt } from './user-groups';
 
 const DEFAULT_SHIFT_DAYS = 7;
 
-type Asker = Pick<Request, 'state' | 'actor'>;
 type AskerAt = Asker & { readonly time: number };
 
 export const SCHEDULE_FIELDS = {

@@ -66,10 +66,10 @@ const setSchedule = command('set-schedule', SCHEDULE_FIELDS, (request, fields): 
 
 const orderOf = ({ holder, people }: Schedule) => `${holder} ${people}`;
 
-/** When a person's next turn in the rotation begins; undefined if they have none. */
-function nextTurnOf(state: ChatState, schedule: Schedule | undefined, person: number): number | undefined {
+/** When each person's next turn in the rotation begins. */
+function nextTurnsOf(state: ChatState, schedule: Schedule | undefined): ReadonlyMap<number, number> {
   const [, ...coming] = schedule ? shiftsOf({ ...schedule, overrides: [] }, availabilityIn(state)) : [];
-  return coming.find((one) => one.person === person)?.from;
+  return new Map(coming.toReversed().map(({ person, from }) => [person, from]));
 }
 
 /** A sentence about the shifts that somebody still has although they have left the rotation; '' if there are none. */
@@ -79,42 +79,40 @@ function remainingDuty(state: ChatState, schedule: Schedule, person: number): st
 }
 
 /** Tells everybody whose next turn has moved, except the sender. */
-function tellOfNewShifts(
-  request: Request,
-  group: UserGroup,
-  before: Schedule | undefined,
-  after: Schedule | undefined,
-) {
+function tellOfNewShifts(request: Request, group: UserGroup, before: Schedule | undefined, after: Schedule): void {
   const { application, state, person: sender } = request;
-  const covering = after ? [] : (before?.overrides.map(({ person }) => person) ?? []);
-  const people = new Set([...(before?.people ?? []), ...(after?.people ?? []), ...covering]);
-  application.work.chargeScan(
-    sender.key,
-    people.size * ((before?.handovers.length ?? 0) + (after?.handovers.length ?? 0)),
-  );
+  const people = new Set([...(before?.people ?? []), ...after.people]);
+  application.work.chargeScan(sender.key, people.size * ((before?.handovers.length ?? 0) + after.handovers.length));
+  const [turnsBefore, turnsAfter] = [nextTurnsOf(state, before), nextTurnsOf(state, after)];
   for (const person of people) {
-    const from = nextTurnOf(state, after, person);
-    const isIn = after?.people.includes(person);
-    const isUnchanged = from === nextTurnOf(state, before, person) && isIn === before?.people.includes(person);
-    if ((after && isUnchanged) || person === sender.number) continue;
-    const turn = after && from ? `Your next shift begins at ${formatTimeIn(after, from)}.` : 'You are in its rotation.';
-    const what = `${after ? 'set' : 'removed'} the schedule of @${group.name}`;
-    const left = after
-      ? `You are no longer in its rotation.${remainingDuty(state, after, person)}`
-      : 'Its later shifts and overrides are cancelled.';
-    const effect = isIn ? turn : left;
-    tellScheduled(application, group, person, (nameOf) => `${nameOf(sender.number)} has ${what}. ${effect}`);
+    const from = turnsAfter.get(person);
+    const isIn = after.people.includes(person);
+    const isUnchanged = from === turnsBefore.get(person) && isIn === before?.people.includes(person);
+    if (isUnchanged || person === sender.number) continue;
+    const turn = from ? `Your next shift begins at ${formatTimeIn(after, from)}.` : 'You are in its rotation.';
+    const effect = isIn ? turn : `You are no longer in its rotation.${remainingDuty(state, after, person)}`;
+    tellScheduled(
+      application,
+      group,
+      person,
+      (nameOf) => `${nameOf(sender.number)} has set the schedule of @${group.name}. ${effect}`,
+    );
   }
 }
 
 const removeSchedule = command('remove-schedule', { group: Name }, (request, { group: name }): Result => {
-  const { application, state, actor, author } = request;
+  const { application, state, actor, author, person: sender } = request;
   const found = findScheduled(request, name);
   if ('code' in found) return found;
   const { group, schedule } = found;
   if (!mayManageGroup(state, actor, group)) return refuse('only-group-managers', group.name);
   state.table(Schedules).delete(Schedules.key(schedule));
-  tellOfNewShifts(request, group, schedule, undefined);
+  const people = new Set([...schedule.people, ...schedule.overrides.map(({ person }) => person)]);
+  application.work.chargeScan(sender.key, people.size * schedule.handovers.length);
+  people.delete(sender.number);
+  const removed = `has removed the schedule of @${group.name}. Its later shifts and overrides are cancelled.`;
+  for (const person of people)
+    tellScheduled(application, group, person, (nameOf) => `${nameOf(sender.number)} ${removed}`);
   for (const member of group.members)
     tellScheduled(
       application,

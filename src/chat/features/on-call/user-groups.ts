@@ -39,7 +39,8 @@ import { type AdminResult, adminCommand } from '../rooms/moderation';
 /** How many members of a group the audit log names. */
 const MAX_AUDITED_NAMES = 16;
 
-type Asker = Pick<Request, 'state' | 'actor'>;
+/** The sender of a command or a query. */
+export type Asker = Pick<Request, 'state' | 'actor'>;
 
 export const withoutAt = (name: string) => name.replace(/^@/, '');
 
