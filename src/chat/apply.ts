@@ -142,6 +142,7 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'backed-up':
       return recordBackup(state, entry.round);
     case 'backup-report':
+    case 'backup-figures':
       return applyBackupReport(state, entry);
     case 'incident':
       return applyDiskEvent(application, entry);

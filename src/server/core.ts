@@ -10,11 +10,12 @@
 
 import type { Entry } from '../chat/api/commands';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/accounts/people';
-import { backupHealthOf, HealthNotices, LastBackup } from '../chat/features/alerts/health-notices';
+import { backupEntryOf, backupHealthOf, HealthNotices, LastBackup } from '../chat/features/alerts/health-notices';
 import { Files } from '../chat/features/files/uploads';
 import { ChatMachine } from '../chat/machine';
 import { budgetOwnerOf, isExempt } from '../chat/rules/budgets';
 import { isGatewaySession } from '../chat/rules/feature';
+import type { BackupReport } from '../chat/values/backup-report';
 import type { Tip } from '../chat/values/epochs';
 import type { Refusal } from '../chat/values/refusals';
 import { unreachable } from '../lib/assert';
@@ -329,6 +330,10 @@ export class ServerCore {
   proposeEntry(entry: Entry): readonly ServerEffect[] {
     this.propose([encodeEntry(entry)]);
     return this.take();
+  }
+
+  proposeBackupReport(report: BackupReport): readonly ServerEffect[] {
+    return this.proposeEntry(backupEntryOf(this.context.chat, report));
   }
 
   rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: Refusal | undefined } {

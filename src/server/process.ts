@@ -447,10 +447,11 @@ class ServerProcess implements RunningServer {
       case 'MembersRequest':
         if (request.change) this.perform(this.core.proposeChange(request.change));
         return { type: 'MembersReply', report: this.core.memberReport() };
-      case 'HealthRequest': {
-        if (request.report) this.perform(this.core.proposeEntry({ type: 'backup-report', ...request.report }));
+      case 'HealthRequest':
+      case 'FullHealthRequest': {
+        if (request.report) this.perform(this.core.proposeBackupReport(request.report));
         const { incidents, backups } = this.core.figures();
-        return { type: 'HealthReply', incidents, backups };
+        return { type: request.type === 'HealthRequest' ? 'HealthReply' : 'FullHealthReply', incidents, backups };
       }
       case 'CoverageRequest': {
         const { gaps = [], channels = [], watchdogFailures = [] } = this.pagingHealth() ?? {};

@@ -23,7 +23,13 @@ import {
 } from '../../lib/schema';
 import { Rescue } from '../features/accounts/people';
 import { ReportDiskEvent } from '../features/alerts/disk-events';
-import { Announce, AnnounceAlerts, BackedUp, ReportBackup } from '../features/alerts/health-notices';
+import {
+  Announce,
+  AnnounceAlerts,
+  BackedUp,
+  ReportBackup,
+  ReportBackupFigures,
+} from '../features/alerts/health-notices';
 import { UploadedChunk } from '../features/files/uploads';
 import { isBatchable, type Messages, Say } from '../features/messages/messages';
 import { ExtendSchedule } from '../features/on-call/handovers';
@@ -328,6 +334,7 @@ export const Entry = union(
   /** Like `resolved`, for commands that set schedules: their server has also converted the handovers to instants (ADR 105). */
   typed('planned', { ...RESOLVED, plans: listOf(record(HANDOVER_PLAN), MAX_PLANS) }),
   ExtendSchedule,
+  ReportBackupFigures,
 );
 export type Entry = Of<typeof Entry>;
 

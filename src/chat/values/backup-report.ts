@@ -2,7 +2,7 @@
  * The result that a backup or a restore test reports to the servers, so that health checks can notice failures (ADR
  * 73). A report's `subject` names the backup that it is about.
  */
-import { count, flag, type Of, optional, record, textTo } from '../../lib/schema';
+import { count, flag, type Of, optional, record, textTo, type ValuesOf } from '../../lib/schema';
 
 /**
  * The subject of reports from `synod backup FOLDER`. A continuous backup uses its destination address as the subject.
@@ -23,12 +23,25 @@ export const REPORT_FIELDS = {
   problem: textTo(MAX_REPORT_UNITS),
   isOnDataDisk: flag,
 };
-export const BackupReport = record(REPORT_FIELDS);
+
+/** What a run knows about its backup, even if it has failed. A number that a report leaves out keeps its recorded value. */
+export const FIGURE_FIELDS = {
+  /** The time of the newest restore point that was written, in milliseconds since the epoch. */
+  pointMs: optional(count),
+  /** The size of the backup. */
+  bytes: optional(count),
+  /** When the recovery key that wrote the backup was created. The recorded time never goes back. */
+  keyMs: optional(count),
+};
+export type BackupFigures = ValuesOf<typeof FIGURE_FIELDS>;
+
+export const BackupReport = record({ ...REPORT_FIELDS, ...FIGURE_FIELDS });
 export type BackupReport = Of<typeof BackupReport>;
 
 /**
  * The latest report about a backup, with the time since its last success, if any. `succeededAt` changes with each
  * success.
  */
-export const BackupHealth = record({ ...REPORT_FIELDS, successAgeMs: optional(count), succeededAt: count });
+export const HEALTH_FIELDS = { ...REPORT_FIELDS, successAgeMs: optional(count), succeededAt: count };
+export const BackupHealth = record({ ...HEALTH_FIELDS, ...FIGURE_FIELDS });
 export type BackupHealth = Of<typeof BackupHealth>;

@@ -117,15 +117,25 @@ export async function requestCoverage(config: ClusterConfig, ids: readonly numbe
   return reply && { gaps: reply.gaps, channels: reply.channels, watchdogFailures: reply.watchdogFailures };
 }
 
+type ServerHealth = Omit<Extract<PeerMessage, { type: 'FullHealthReply' }>, 'type'>;
+
 /**
- * Asks servers for their disk events and backup results.
+ * Asks servers for their disk events and backup results. Each server's version is asked first, because a server of 0.5.0
+ * knows only the request without figures.
  * @param report a backup's result, which each server records
  */
-export function requestHealth(
+export async function requestHealth(
   config: ClusterConfig,
   ids: readonly number[],
   transport: Connecting,
   report?: BackupReport,
 ) {
-  return requestFrom(config, transport, ids, { type: 'HealthRequest', report }, 'HealthReply');
+  const ask = async (id: number): Promise<readonly ServerHealth[]> => {
+    const [member] = await requestMembers(config, [id], transport);
+    if (!member) return [];
+    return member.speaks >= VERSION_0_6
+      ? requestFrom(config, transport, [id], { type: 'FullHealthRequest', report }, 'FullHealthReply')
+      : requestFrom(config, transport, [id], { type: 'HealthRequest', report }, 'HealthReply');
+  };
+  return (await Promise.all(ids.map(ask))).flat();
 }

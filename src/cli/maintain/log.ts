@@ -85,6 +85,7 @@ function entryOf(entry: Entry): string {
     case 'checkpoint':
     case 'backed-up':
     case 'backup-report':
+    case 'backup-figures':
     case 'sign-in-rules':
     case 'sweep':
     case 'expire-messages':

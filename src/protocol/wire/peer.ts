@@ -4,7 +4,13 @@
  */
 
 import { Rescue } from '../../chat/features/accounts/people';
-import { BackupHealth, BackupReport, MAX_BACKUP_SUBJECTS } from '../../chat/values/backup-report';
+import {
+  BackupHealth,
+  BackupReport,
+  HEALTH_FIELDS,
+  MAX_BACKUP_SUBJECTS,
+  REPORT_FIELDS,
+} from '../../chat/values/backup-report';
 import { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
 import { MemberChange, Ticket } from '../../chat/values/cluster';
 import { CoverageGap } from '../../chat/values/coverage';
@@ -109,9 +115,17 @@ const StatusReply = typed('StatusReply', { status: ServerStatus });
  * Asks for the disk events (data loss, revert, repair) that no admin has acknowledged, and for the state of the backups. If `report` is
  * set, the server proposes to record that backup result in the log. Requires protocol version 20.
  */
-const HealthRequest = typed('HealthRequest', { report: optional(BackupReport) });
+const HealthRequest = typed('HealthRequest', { report: optional(record(REPORT_FIELDS)) });
 
 const HealthReply = typed('HealthReply', {
+  incidents: listOf(DiskEvent),
+  backups: listOf(record(HEALTH_FIELDS), MAX_BACKUP_SUBJECTS),
+});
+
+/** Like `HealthRequest` and its reply, with the figures of the backups. Requires a server that supports protocol version 21. */
+const FullHealthRequest = typed('FullHealthRequest', { report: optional(BackupReport) });
+
+const FullHealthReply = typed('FullHealthReply', {
   incidents: listOf(DiskEvent),
   backups: listOf(BackupHealth, MAX_BACKUP_SUBJECTS),
 });
@@ -319,6 +333,8 @@ export const PeerMessage = union(
   RoundTripsReply,
   CoverageRequest,
   CoverageReply,
+  FullHealthRequest,
+  FullHealthReply,
 );
 
 export const PeerEnvelope = record({

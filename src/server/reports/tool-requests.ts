@@ -21,6 +21,8 @@ const TOOL_MESSAGES = [
   'RoundTripsReply',
   'CoverageRequest',
   'CoverageReply',
+  'FullHealthRequest',
+  'FullHealthReply',
 ] as const;
 
 /** Whether the message is a tool's request, or the reply to one. */

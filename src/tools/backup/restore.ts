@@ -6,7 +6,7 @@
  * the second half when they start (server/peers/bootstrap.ts), so no two restores have the same log ID.
  */
 
-import { recordBackup } from '../../chat/features/alerts/health-notices';
+import { forgetRestorePoints, recordBackup } from '../../chat/features/alerts/health-notices';
 import { Terminals } from '../../chat/features/credentials/terminals';
 import { forgetPages } from '../../chat/features/on-call/paging';
 import { Locks } from '../../chat/features/programs/locks';
@@ -130,6 +130,7 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   const application = chat.newApplication(round, chat.time, chat.monotonicTime);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   forgetPages(chat);
+  forgetRestorePoints(chat);
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const row of chat.table(Credentials).rows()) if (row.usesLeft !== undefined) chat.revoke(row);
   chat.table(Terminals).deleteAll(chat.table(Terminals).rows());

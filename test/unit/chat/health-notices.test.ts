@@ -1,8 +1,10 @@
 import { DiskEvents } from '../../../src/chat/features/alerts/disk-events';
 import {
   type AnnounceAlerts,
+  backupEntryOf,
   backupHealthOf,
   FORGET_MS,
+  forgetRestorePoints,
   HealthNotices,
   LastBackup,
 } from '../../../src/chat/features/alerts/health-notices';
@@ -10,7 +12,8 @@ import { listOwnRooms } from '../../../src/chat/features/notifications/read-mark
 import { mayRead } from '../../../src/chat/rules/visibility';
 import { Alerts } from '../../../src/chat/state/alerts';
 import { asPerson } from '../../../src/chat/values/actor';
-import { MAX_BACKUP_SUBJECTS } from '../../../src/chat/values/backup-report';
+import { type BackupReport, MAX_BACKUP_SUBJECTS } from '../../../src/chat/values/backup-report';
+import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { keyFor } from '../../support/people';
 import { ALICE, BOB, type Done, id, restored, World } from './world';
 
@@ -196,5 +199,30 @@ test('a failed backup keeps the time of its last success, and when too many back
     isOnDataDisk: false,
     succeededAt: 1000,
     successAgeMs: 1000 * (MAX_BACKUP_SUBJECTS + 1),
+  });
+});
+
+describe('the figures of a backup', () => {
+  const REPORT = { subject: 'bucket', problem: '', isOnDataDisk: false };
+  const report = (world: World, fields: Partial<BackupReport>) => {
+    world.apply(backupEntryOf(world.state, { ...REPORT, ...fields }));
+    return backupHealthOf(restored(world.state), 0)[0];
+  };
+
+  test('are kept if a report leaves them out, and otherwise replaced, but the time of the key never goes back', () => {
+    const world = World.withTwo({}, VERSION_0_6);
+    report(world, { pointMs: 7, bytes: 8, keyMs: 9 });
+    expect(report(world, {})).toMatchObject({ pointMs: 7, bytes: 8, keyMs: 9 });
+    const failed = { problem: 'full', pointMs: 0, bytes: 2 };
+    expect(report(world, { ...failed, keyMs: 3 })).toMatchObject({ ...failed, keyMs: 9 });
+    expect(report(world, { keyMs: 10 })).toMatchObject({ pointMs: 0, bytes: 2, keyMs: 10 });
+    forgetRestorePoints(world.state);
+    expect(backupHealthOf(world.state, 0)).toMatchObject([{ pointMs: undefined, bytes: 2, keyMs: undefined }]);
+  });
+
+  test('are left out of the log while a server of 0.5.0 may read it', () => {
+    const world = World.withTwo({}, VERSION_0_5);
+    expect(backupEntryOf(world.state, { ...REPORT, bytes: 8 }).type).toBe('backup-report');
+    expect(report(world, { bytes: 8 })).toMatchObject({ ...REPORT, bytes: undefined });
   });
 });

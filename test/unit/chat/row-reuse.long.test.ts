@@ -141,7 +141,9 @@ function logOf(seed: number): readonly Round[] {
     ...[1, 2].map((round) => ({ ms: 1, entries: [{ type: 'backed-up', round } as const] })),
     ...['', 'a failure'].map((problem) => ({
       ms: 1,
-      entries: [{ type: 'backup-report', subject: 'full', problem, isOnDataDisk: false } as const],
+      entries: [
+        { type: 'backup-figures', subject: 'full', problem, isOnDataDisk: false, bytes: problem.length } as const,
+      ],
     })),
     ...['bob', 'bob'].map((who) => roundOf(1, [{ type: 'export-person', who }])),
     ...['robot', 'bob'].map((who) => roundOf(1, [{ type: 'erase-person', who, confirmed: true }])),

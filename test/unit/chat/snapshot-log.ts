@@ -276,6 +276,14 @@ const made: fc.Arbitrary<Made> = fc.oneof(
         isOnDataDisk: fc.boolean(),
       }),
       fc.record({
+        type: fc.constant('backup-figures' as const),
+        subject: fc.constant('full'),
+        problem: fc.constant(''),
+        isOnDataDisk: fc.boolean(),
+        pointMs: fc.option(fc.nat(3), { nil: undefined }),
+        keyMs: fc.option(fc.nat(3), { nil: undefined }),
+      }),
+      fc.record({
         type: fc.constant('announce' as const),
         key: fc.constantFrom('disks', 'tls'),
         after: fc.constant(0),

@@ -11,8 +11,14 @@ import { onlyAdminsMay } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
 import { ALERT_REPORT } from '../../values/alerts';
-import { type BackupHealth, type BackupReport, MAX_BACKUP_SUBJECTS, REPORT_FIELDS } from '../../values/backup-report';
-import { VERSION_0_5 } from '../../values/cluster';
+import {
+  type BackupHealth,
+  type BackupReport,
+  FIGURE_FIELDS,
+  MAX_BACKUP_SUBJECTS,
+  REPORT_FIELDS,
+} from '../../values/backup-report';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { formatDiskEvent } from '../../values/disk-events';
 import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
@@ -58,6 +64,8 @@ export const LastBackup = singleRow('lastBackup', record({ round: count, at: cou
 });
 
 export const ReportBackup = typed('backup-report', REPORT_FIELDS);
+/** Like `ReportBackup`, for a report with figures. It occurs only once `VERSION_0_6` is enabled. */
+export const ReportBackupFigures = typed('backup-figures', { ...REPORT_FIELDS, ...FIGURE_FIELDS });
 
 /**
  * The latest report about each backup. `at` and `succeededAt` are on the log's monotonic clock; 0 means never. Only the
@@ -68,6 +76,14 @@ const BackupReports = table('backupReports', {
   key: ({ subject }) => subject,
   bounds: () => ({ rows: MAX_BACKUP_SUBJECTS }),
   since: VERSION_0_5,
+});
+
+/** The figures of the backups in `BackupReports`. They have their own table, because 0.5.0 could not read longer rows. */
+const BackupFigures = table('backupFigures', {
+  row: record({ subject: REPORT_FIELDS.subject, ...FIGURE_FIELDS }),
+  key: ({ subject }) => subject,
+  bounds: () => ({ rows: MAX_BACKUP_SUBJECTS }),
+  since: VERSION_0_6,
 });
 
 /**
@@ -85,13 +101,35 @@ export function recordBackup(state: ChatState, round: number): void {
   if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime, time: state.time });
 }
 
-export function applyBackupReport(state: ChatState, { subject, problem, isOnDataDisk }: BackupReport): void {
+/** Returns the log entry that records a report. It leaves out the figures until all servers can read them. */
+export function backupEntryOf(state: ChatState, report: BackupReport) {
+  const hasFigures = (report.pointMs ?? report.bytes ?? report.keyMs) !== undefined && state.isEnabled(VERSION_0_6);
+  return { ...report, type: hasFigures ? 'backup-figures' : 'backup-report' } as const;
+}
+
+export function applyBackupReport(state: ChatState, report: BackupReport): void {
+  const { subject, problem, isOnDataDisk } = report;
   const reports = state.table(BackupReports);
+  const figures = state.table(BackupFigures);
   const at = state.monotonicTime;
   const [oldest] = reports.rows().toSorted((a, b) => a.at - b.at);
-  if (oldest && !reports.has(subject) && reports.size >= MAX_BACKUP_SUBJECTS) reports.delete(oldest.subject);
+  if (oldest && !reports.has(subject) && reports.size >= MAX_BACKUP_SUBJECTS) {
+    reports.delete(oldest.subject);
+    figures.delete(oldest.subject);
+  }
   const succeededAt = problem === '' ? at : (reports.get(subject)?.succeededAt ?? 0);
   reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
+  if (!state.isEnabled(VERSION_0_6)) return;
+  const before = figures.get(subject);
+  const { pointMs = before?.pointMs, bytes = before?.bytes } = report;
+  const keyMs = Math.max(report.keyMs ?? 0, before?.keyMs ?? 0) || undefined;
+  figures.put({ subject, pointMs, bytes, keyMs });
+}
+
+/** Forgets the newest restore points and their keys. A restored cluster may write to another backup, with another key. */
+export function forgetRestorePoints(state: ChatState): void {
+  const figures = state.table(BackupFigures);
+  for (const row of figures.rows()) figures.put({ ...row, pointMs: undefined, keyMs: undefined });
 }
 
 /** Returns each backup's latest report, with the age of its last success. `now` is on the log's monotonic clock. */
@@ -99,7 +137,8 @@ export function backupHealthOf(state: ChatState, now: number): readonly BackupHe
   const reports = state.table(BackupReports).rows();
   return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {
     const successAgeMs = succeededAt ? Math.max(0, now - succeededAt) : undefined;
-    return { subject, problem, isOnDataDisk, successAgeMs, succeededAt };
+    const { pointMs, bytes, keyMs } = state.table(BackupFigures).get(subject) ?? {};
+    return { subject, problem, isOnDataDisk, successAgeMs, succeededAt, pointMs, bytes, keyMs };
   });
 }
 
@@ -137,4 +176,7 @@ const health = query('health', {
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
 });
 
-export const healthNotices = feature({ queries: [health], tables: [HealthNotices, LastBackup, BackupReports] });
+export const healthNotices = feature({
+  queries: [health],
+  tables: [HealthNotices, LastBackup, BackupReports, BackupFigures],
+});

@@ -11,7 +11,7 @@ const EXPORTED = `people rooms credentials lastCredential permissions files ownB
 /** Tables of deletions and erasures. An export reflects them by leaving out what was deleted. */
 const APPLIED = 'deletedMessages replacedTexts movedFloors erasedAuthors deletedFiles erasures';
 /** Tables that describe the running cluster or operations in progress, and so are not exported. */
-const TRANSIENT = `sessions endedSessions usedKeys pushSender identityProvider terminals alerts lastBackup backupReports incidents
+const TRANSIENT = `sessions endedSessions usedKeys pushSender identityProvider terminals alerts lastBackup backupReports backupFigures incidents
   accountRequests alarms deviceLinks urgentMessages urgentAllowances letters notificationTests monitorAlerts alertCards exportGrants
   trackedAlerts alertTextChanges pagingCards overrideRates alertEscalations pagingClock channelOffers pagerSetups pagerRings attemptCounts pageWaits serviceFailures unacceptedPages timelines gapReports
   refusedRequests secondDismissals watchdogFailures`;
