@@ -470,7 +470,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     .addHelpText('after', MEMBERS_EXAMPLES)
     .action(async (action, servers, flags) => (await import('./install/members')).members(action, servers, flags));
   clusterCommand(program, 'keygen', 'create the keys of a cluster, or replace one of them')
-    .option('--for <holder>', 'who gets a new key: balancer, server-N or client; replaces an old one')
+    .option('--for <holder>', 'who gets a new key: balancer, server-N, client or recovery; replaces an old one')
     .addOption(
       new Option('--remove <server-N>', 'remove the key of a server that has left').conflicts(['for', 'addresses']),
     )

@@ -141,8 +141,74 @@ test('small and large objects that an interrupted upload left one byte short are
     if (key.includes('points')) bucket.objects.delete(key);
     else bucket.objects.set(key, content.subarray(0, -1));
   }
-  await must('mine', ['backup']);
+  expect((await attempt('mine', ['backup'])).stderr).toContain('has disappeared');
   expect(await must('mine', ['backup', '--check'])).toContain('restored and verified 1 person');
+});
+
+test('a bucket that was rolled back fails the check and the next backup, and a warning stays until a check succeeds', async () => {
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  const before = new Set(bucket.objects.keys());
+  await must('mine', ['post', '--nick', 'ann', SECRET]);
+  await must('mine', ['backup']);
+  const rollBack = () => {
+    for (const key of bucket.objects.keys()) if (!before.has(key)) bucket.remove(key);
+  };
+  const reported = { status: 65, stderr: expect.stringContaining('has disappeared') };
+
+  rollBack();
+  expect(await attempt('mine', ['backup'])).toMatchObject(reported);
+  await must('mine', ['backup']);
+  await until('the warning', async () => /restore test[^}]*has disappeared/.test(await backupChecks('mine')));
+  expect(await must('mine', ['backup', '--check'])).toContain('1 message');
+  await until('the end of the warning', async () => !(await backupChecks('mine')).includes('has disappeared'));
+
+  rollBack();
+  expect(await attempt('mine', ['backup', '--check'])).toMatchObject(reported);
+});
+
+test('after the recovery key is replaced, the old file reads only the older restore points, and cannot write new ones', async () => {
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  await must('mine', ['post', '--nick', 'ann', 'before the host left']);
+  await must('mine', ['backup']);
+  const beforeReplacing = new Date().toISOString();
+  copyFileSync(at('mine/keys/recovery.key'), at('old.key'));
+  const exported = (file: string, ...flags: string[]) =>
+    synod(['export', at(file), ...flags], '', { ...process.env, TMPDIR: folder });
+
+  expect(await must('mine', ['keygen', '--for', 'recovery'])).toContain('can still delete the backup');
+  await must('mine', ['post', '--nick', 'ann', SECRET]);
+  await must('mine', ['backup']);
+
+  const withOld = await exported('old.key');
+  expect(withOld).toMatchObject({ status: 0, stderr: expect.stringContaining('need a newer recovery file') });
+  expect([withOld.stdout.includes('before the host left'), withOld.stdout.includes(SECRET)]).toEqual([true, false]);
+  expect((await exported('mine/keys/recovery.key')).stdout).toContain(SECRET);
+  expect((await exported('mine/keys/recovery.key', '--at', beforeReplacing)).stdout).toBe(withOld.stdout);
+  expect(await attempt('mine', ['backup', '--check', at('old.key')])).toMatchObject({ status: 65 });
+
+  copyFileSync(at('old.key'), at('mine/keys/recovery.key'));
+  expect((await attempt('mine', ['backup'])).stderr).toContain('the backup has a newer key than this file');
+});
+
+test('a chat is restored from the old versions after all objects were deleted, and then backs up to that bucket again', async () => {
+  bucket.isVersioned = true;
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  await must('mine', ['post', '--nick', 'ann', SECRET]);
+  await must('mine', ['backup']);
+  await stop('mine');
+  for (const key of bucket.objects.keys()) bucket.remove(key);
+
+  const restored = await attempt('new', ['restore', at('mine/keys/recovery.key')]);
+  expect(restored).toMatchObject({ status: 0, stderr: expect.stringContaining("read from the bucket's old versions") });
+  start('new');
+  await until('a backup of the restored chat', () => bucket.points > 0);
+  expect(await must('new', ['backup', '--check', at('new/keys/recovery.key')])).toContain('1 message');
 });
 
 test('only one of three hosts writes to the bucket, and another takes over when that host is gone', async () => {

@@ -1,4 +1,5 @@
 /** A fake S3 server with just what a backup needs: one bucket with path-style addressing. It does not check signatures. */
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,6 +12,11 @@ type Answer = readonly [status: number, body: string | Buffer];
 
 export class FakeBucket {
   readonly objects = new Map<string, Buffer>();
+  /** The deleted and overwritten contents of each key, oldest first. */
+  readonly oldVersions = new Map<string, readonly Buffer[]>();
+  isVersioned = false;
+  /** Whether a plain listing counts deleted keys against its page size, and ends too early, as in SeaweedFS 4.18. */
+  countsDeletedKeys = false;
   /** If set, each write gets this status and error code. */
   refusal: readonly [status: number, code: string] | undefined;
   private readonly server = createServer(async (request, response) => {
@@ -35,28 +41,73 @@ export class FakeBucket {
     return [...this.objects.keys()].filter((key) => key.includes('/points/')).length;
   }
 
-  private answer({ method, url = '' }: IncomingMessage, body: Buffer): Answer {
-    const { pathname, searchParams } = new URL(url, 'http://bucket');
+  /** Deletes an object, as a request without a version ID does. */
+  remove(key: string): void {
+    this.keepVersion(key);
+    this.objects.delete(key);
+  }
+
+  put(key: string, content: Buffer): void {
+    this.keepVersion(key);
+    this.objects.set(key, content);
+  }
+
+  private keepVersion(key: string): void {
+    const current = this.objects.get(key);
+    if (current && this.isVersioned) this.oldVersions.set(key, [...(this.oldVersions.get(key) ?? []), current]);
+  }
+
+  private answer({ method, url = '', headers }: IncomingMessage, body: Buffer): Answer {
+    const { pathname, searchParams: query } = new URL(url, 'http://bucket');
     const key = pathname.split('/').slice(2).join('/');
     const error = (status: number, code: string) =>
       [status, `<Error><Code>${code}</Code><Message>no</Message><Region>home</Region></Error>`] as const;
-    if (key === '') return [200, this.page(searchParams)];
-    if (method === 'GET')
-      return this.objects.has(key) ? [200, this.objects.get(key) as Buffer] : error(404, 'NoSuchKey');
+    if (query.has('versions')) return this.isVersioned ? [200, this.versionsPage(query)] : error(501, 'NotImplemented');
+    if (key === '') return [200, this.page(query)];
+    if (method === 'GET') {
+      const id = query.get('versionId');
+      const content = id === null ? this.objects.get(key) : this.oldVersions.get(key)?.[Number(id)];
+      return content ? [200, content] : error(404, 'NoSuchKey');
+    }
     if (this.refusal) return error(...this.refusal);
-    if (method === 'PUT') this.objects.set(key, body);
-    else this.objects.delete(key);
+    if (method === 'DELETE') this.remove(key);
+    // Amazon requires a checksum in a bucket with object lock.
+    else if (headers['content-md5'] !== createHash('md5').update(body).digest('base64')) return error(400, 'BadDigest');
+    else this.put(key, body);
     return [200, ''];
   }
 
+  /** The keys that a listing begins with, including the deleted ones that have old versions. */
+  private keysFor(query: URLSearchParams, after: string | null): string[] {
+    const keys = new Set([...this.objects.keys(), ...this.oldVersions.keys()]);
+    return [...keys].filter((key) => key.startsWith(query.get('prefix') ?? '') && key > (after ?? '')).sort();
+  }
+
   private page(query: URLSearchParams): string {
-    const prefix = query.get('prefix') ?? '';
-    const after = query.get('continuation-token') ?? '';
-    const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && key > after).sort();
-    const modified = `<LastModified>${new Date().toISOString()}</LastModified>`;
-    const entryOf = (key: string) => `<Key>${key}</Key>${modified}<Size>${this.objects.get(key)?.length}</Size>`;
-    const contents = keys.slice(0, PAGE_KEYS).map((key) => `<Contents>${entryOf(key)}</Contents>`);
+    const all = this.keysFor(query, query.get('continuation-token') ?? query.get('start-after'));
+    const keys = all
+      .slice(0, this.countsDeletedKeys ? PAGE_KEYS + 2 : undefined)
+      .filter((key) => this.objects.has(key));
+    const contents = keys
+      .slice(0, PAGE_KEYS)
+      .map((key) => `<Contents>${fieldsOf(key, this.objects.get(key))}</Contents>`);
     const next = keys.length > PAGE_KEYS ? `<NextContinuationToken>${keys[PAGE_KEYS - 1]}</NextContinuationToken>` : '';
     return `<ListBucketResult>${contents.join('')}${next}</ListBucketResult>`;
   }
+
+  private versionsPage(query: URLSearchParams): string {
+    const keys = this.keysFor(query, query.get('key-marker'));
+    const entryOf = (key: string, content: Buffer | undefined, id: number | 'current') =>
+      `<Version>${fieldsOf(key, content)}<VersionId>${id}</VersionId><IsLatest>${id === 'current'}</IsLatest></Version>`;
+    const versions = keys.slice(0, PAGE_KEYS).flatMap((key) => {
+      const old = (this.oldVersions.get(key) ?? []).map((content, id) => entryOf(key, content, id)).reverse();
+      return this.objects.has(key) ? [entryOf(key, this.objects.get(key), 'current'), ...old] : old;
+    });
+    const next = `<IsTruncated>true</IsTruncated><NextKeyMarker>${keys[PAGE_KEYS - 1]}</NextKeyMarker>`;
+    return `<ListVersionsResult>${versions.join('')}${keys.length > PAGE_KEYS ? next : ''}</ListVersionsResult>`;
+  }
+}
+
+function fieldsOf(key: string, content: Buffer | undefined): string {
+  return `<Key>${key}</Key><LastModified>${new Date().toISOString()}</LastModified><Size>${content?.length}</Size>`;
 }

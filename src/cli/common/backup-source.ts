@@ -21,25 +21,27 @@ export function isRecoveryFile(source: string): boolean {
   return attempt(() => !statSync(source).isDirectory()) ?? false;
 }
 
-/** Opens a bucket. The S3 and encryption libraries are slow to load, so they are imported only on demand. */
-export async function bucketOf(recovery: Recovery): Promise<Destination> {
-  const { Bucket, checkIdentity } = await import('../../tools/backup/bucket');
-  await checkIdentity(recovery);
-  return new Bucket(recovery);
+/**
+ * Opens a bucket. The S3 and encryption libraries are slow to load, so they are imported only on demand.
+ * @param usesOldVersions see `Destination`
+ */
+export async function bucketOf(recovery: Recovery, usesOldVersions = false): Promise<Destination> {
+  const { Bucket, checkIdentities } = await import('../../tools/backup/bucket');
+  await checkIdentities(recovery);
+  return new Bucket(recovery, usesOldVersions);
 }
 
 /** Whether a folder or bucket holds any restore point. Listing a bucket needs no decryption key. @throws ExitError */
-export async function hasRestorePoints({ file, to, settings }: Omit<Recovery, 'identity'>): Promise<boolean> {
-  const bucket = async () =>
-    new (await import('../../tools/backup/bucket')).Bucket({ file, to, settings, identity: '' });
-  return (await RestorePoints.open(isBucket(to) ? await bucket() : new FolderDestination(to))).all.length > 0;
+export async function hasRestorePoints({ file, to, settings }: Omit<Recovery, 'keys'>): Promise<boolean> {
+  const destination = isBucket(to) ? await bucketOf({ file, to, settings, keys: [] }) : new FolderDestination(to);
+  return (await RestorePoints.open(destination)).all.length > 0;
 }
 
 /** Opens the backup storage that `source` names: a folder, or the bucket of a recovery file. @throws ExitError, ConfigError */
 export async function destinationAt(source: string): Promise<Destination> {
   if (isBucket(source))
     throw usageError(`${source}: the bucket is encrypted; name its recovery file instead, a copy of keys/recovery.key`);
-  return isRecoveryFile(source) ? bucketOf(readRecovery(source)) : new FolderDestination(source);
+  return isRecoveryFile(source) ? bucketOf(readRecovery(source), true) : new FolderDestination(source);
 }
 
 export function readOptionsOf({ at }: RestorePointFlags): ReadOptions {

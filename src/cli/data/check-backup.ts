@@ -17,8 +17,8 @@ import { showProgress } from '../common/progress';
 import { requestFrom } from '../common/server-requests';
 import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
-import { recordResult, recordSuccess, withServers } from './backup-reports';
-import { backupConfigOf, writerOf } from './continuous-backup';
+import { healthOf, recordResult, recordSuccess, withServers } from './backup-reports';
+import { backupConfigOf, lossIn, writerOf } from './continuous-backup';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 
@@ -39,7 +39,14 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
     const ids = config.servers.map(({ id }) => id);
     const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
     const logIds = replies.map(({ status }) => status.logId);
-    const summary = await restoreAsTest(destination, logIds).catch(async (error) => {
+    const test = async () => {
+      const reports = (await healthOf(config, transport)).flatMap(({ backups }) => backups);
+      const recorded = reports.filter((one) => one.subject === subject);
+      const loss = await lossIn(await RestorePoints.open(destination), recorded);
+      if (loss) throw loss;
+      return restoreAsTest(destination, logIds);
+    };
+    const summary = await test().catch(async (error) => {
       await recordResult(config, transport, restoreTestOf(subject), error);
       throw error;
     });
@@ -61,7 +68,7 @@ async function restoreAsTest(destination: Destination, logIds: readonly string[]
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
   const options = { progress: showProgress, warn: fail, logIds };
-  if (!(destination instanceof FolderDestination)) await readSetup(await RestorePoints.open(destination), options);
+  if (!(destination instanceof FolderDestination)) await readSetup(destination, options);
   const restoreInto = async (folder: string) => {
     const dataDir = path.join(folder, 'server');
     const restored = await withSource(destination, options, (from) => {

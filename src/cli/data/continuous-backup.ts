@@ -5,7 +5,8 @@
 
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { restoreTestOf } from '../../chat/values/backup-report';
+import { type BackupHealth, restoreTestOf } from '../../chat/values/backup-report';
+import { recoveryFileOf } from '../../config/keys/recovery-file';
 import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -14,7 +15,8 @@ import { thisMachine } from '../../lib/machine';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import { addRestorePoint } from '../../tools/backup/continuous';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
-import { expiredOf, RestorePoints } from '../../tools/backup/restore-points';
+import { timeOf } from '../../tools/backup/reading';
+import { expiredOf, type RestorePoint, RestorePoints } from '../../tools/backup/restore-points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
 import { bucketOf } from '../common/backup-source';
 import { type ConfigFlags, configOf, print, tell } from '../common/context';
@@ -141,12 +143,18 @@ async function destinationOf({ config, subject }: Writer, health: Health): Promi
   return folder;
 }
 
+/** Adds a restore point, and records it in the log. @returns the summary to print */
 async function run(writer: Writer, transport: Connecting, health: Health, isScheduled: boolean): Promise<string> {
   const { config, subject, local } = writer;
   const { to, everyMinutes, keepDays } = backupConfigOf(config);
-  const points = await RestorePoints.open(await destinationOf(writer, health));
-  const hasFailedTest = health[0]?.backups.some((one) => one.subject === restoreTestOf(subject) && one.problem !== '');
+  const reportsOf = (name: string) => health.flatMap(({ backups }) => backups.filter((one) => one.subject === name));
+  const hasFailed = (name: string) => reportsOf(name).some(({ problem }) => problem !== '');
+  const destination = await destinationOf(writer, health);
+  refuseOldKey(config, destination, reportsOf(subject));
+  const points = await RestorePoints.open(destination);
+  const loss = await lossIn(points, reportsOf(subject));
   const scrubMinutes = 60 * (isBucket(to) ? BUCKET_SCRUB_HOURS : config.scrubHours);
+  let pruningError: unknown;
   const { point, tail, repaired, incomplete } = await addRestorePoint(points, {
     cluster: config.cluster,
     servers: new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)])),
@@ -155,17 +163,50 @@ async function run(writer: Writer, transport: Connecting, health: Health, isSche
     withoutMajority: false,
     owner: config.access.gatewayKey,
     setup: isBucket(to) ? setupOf(config) : undefined,
-    checkedShare: isScheduled ? everyMinutes / scrubMinutes : Number(hasFailedTest === true),
+    checkedShare: isScheduled ? everyMinutes / scrubMinutes : Number(hasFailed(restoreTestOf(subject))),
     progress: showProgress,
+    makeRoom: async (nowMs) => {
+      // A failed run may have left objects that no restore point needs, and that fill the destination.
+      const isWorthwhile = hasFailed(subject) || expiredOf(points.all, nowMs, keepDays).length > 0;
+      if (loss || !isWorthwhile || !mayPrune(await healthOf(config, transport))) return;
+      // A failure to delete is reported only afterwards, so that it costs no restore point.
+      await points.prune(nowMs, keepDays).catch((error) => {
+        pruningError = error;
+      });
+    },
   });
   if (repaired > 0) tell(`${to}: replaced ${counted(repaired, 'damaged object')}`);
   if (incomplete > 0)
     tell(`${to}: the backup lacks parts of ${counted(incomplete, 'file')} that no server has intact; see synod status`);
-  const { id: server, applied: round } = tail.status;
-  await recordBackup(config, transport, { server, round }, { subject, isOnDataDisk: isOnDataDisk(config, to) });
-  const hasExpired = expiredOf(points.all, tail.wallMs, keepDays).length > 0;
-  if (hasExpired && mayPrune(await healthOf(config, transport))) await points.prune(tail.wallMs, keepDays);
-  const timeOf = (at: number) => new Date(points.all.at(at)?.timeMs ?? 0).toISOString();
-  const added = point ? `added the restore point ${timeOf(-1)}` : `nothing has changed since ${timeOf(-1)}`;
-  return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest restore point is ${timeOf(0)}`;
+  const newest = point ?? ((await points.newest())?.point as RestorePoint);
+  const figures = { pointMs: newest.timeMs, bytes: points.bytes, keyMs: destination.keyMs };
+  const report = { subject, isOnDataDisk: isOnDataDisk(config, to), ...figures };
+  await recordBackup(config, transport, { server: tail.status.id, round: tail.status.applied }, report);
+  // The next run may succeed before anybody has noticed. A failed restore test stays visible until a test succeeds.
+  if (loss) await recordResult(config, transport, restoreTestOf(subject), loss);
+  if (loss ?? pruningError) throw loss ?? pruningError;
+  const added = point ? `added the restore point ${timeOf(newest)}` : `nothing has changed since ${timeOf(newest)}`;
+  return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest restore point is ${timeOf(points.all[0] ?? newest)}`;
+}
+
+/** Refuses to write with a recovery key that was replaced, because somebody who must not read the backup may have it. */
+function refuseOldKey(config: ClusterConfig, { keyMs }: Destination, reports: readonly BackupHealth[]): void {
+  if (keyMs === undefined || reports.every((report) => (report.keyMs ?? 0) <= keyMs)) return;
+  const advice = 'run synod deploy with the newest recovery file, or synod keygen --for recovery if that is lost';
+  throw new ExitError(EXIT.config, `${recoveryFileOf(config)}: the backup has a newer key than this file; ${advice}`);
+}
+
+/**
+ * Compares a backup with the newest restore point that the log has recorded. This notices a destination that was
+ * emptied or rolled back, and one that hides objects from its listing.
+ * @returns the error to report if the destination lacks that restore point, or a part of it
+ */
+export async function lossIn(points: RestorePoints, reports: readonly BackupHealth[]): Promise<ExitError | undefined> {
+  const timeMs = Math.max(0, ...reports.map(({ pointMs = 0 }) => pointMs));
+  const newest = await points.newest();
+  if (timeMs === 0 || (newest && newest.point.timeMs >= timeMs && (await points.hasObjectsOf(newest.manifest))))
+    return undefined;
+  const what = `the restore point of ${timeOf({ timeMs })} was written there, but all or part of it has disappeared`;
+  const advice = 'find out what deletes or hides objects there, then run synod backup and synod backup --check';
+  return new ExitError(EXIT.data, `${points.destination.place}: ${what}; ${advice}`);
 }

@@ -15,6 +15,7 @@ import { publicKeysFile } from '../../config/keys/public-keys';
 import {
   formatRecovery,
   type Recovery,
+  type RecoveryKey,
   readRecovery,
   recoveryFileOf,
   S3_SETTINGS,
@@ -25,9 +26,10 @@ import { checkConfig } from '../../config/load';
 import { type ClusterConfig, isBucket } from '../../config/schema';
 import { replaceFile } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
+import { systemClock } from '../../lib/machine';
+import type { Destination } from '../../tools/backup/destination';
 import { inFolder } from '../../tools/backup/folder';
-import { chooseRestorePoint, noRestorePoint, type ReadOptions } from '../../tools/backup/reading';
-import { RestorePoints } from '../../tools/backup/restore-points';
+import { chooseRestorePoint, noRestorePoint, openForReading, type ReadOptions } from '../../tools/backup/reading';
 import {
   bucketOf,
   hasRestorePoints,
@@ -36,6 +38,7 @@ import {
   readOptionsOf,
 } from '../common/backup-source';
 import { type ConfigFlags, tell } from '../common/context';
+import { usageError } from '../common/errors';
 import { FILE, KEYS } from './host-folders';
 
 /** The content of `cluster.json`, and the text of each file for the folder `keys`. */
@@ -51,10 +54,9 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   const file = recoveryFileOf(config);
   const to = config.backup?.to ?? '';
   if (!isBucket(to)) return undefined;
-  const hasAllKeys = config.servers.every(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
-  const earlier = hasAllKeys && !existsSync(file) ? undefined : readRecovery(file);
+  const earlier = hasAllKeys(config) && !existsSync(file) ? undefined : readRecovery(file);
   if (earlier?.to === to) return earlier;
-  if (!hasAllKeys)
+  if (!hasAllKeys(config))
     throw new ExitError(
       EXIT.config,
       `${file}: this recovery file names the bucket ${earlier?.to}, but backup.to is ${to}; run synod deploy to update the file on all hosts`,
@@ -65,6 +67,43 @@ export async function recoveryOf(config: ClusterConfig): Promise<Recovery | unde
   );
   tell(`wrote ${file}. Copy it to a safe place away from the hosts NOW: without it, nobody can read the backup`);
   return readRecovery(file);
+}
+
+function hasAllKeys(config: ClusterConfig): boolean {
+  return config.servers.every(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
+}
+
+/**
+ * Puts a new key into the recovery file, with which all later restore points are encrypted. The file keeps the older keys,
+ * so that it can read and prune the older restore points. S3 settings in the environment replace those in the file.
+ * @returns what to tell the user
+ * @throws ConfigError, ExitError, StorageError
+ */
+export async function replaceRecoveryKey(config: ClusterConfig): Promise<string> {
+  const earlier = await recoveryOf(config);
+  if (!earlier) throw usageError(`${config.file}: backup.to names no bucket, so there is no recovery file to replace`);
+  const { file, keys } = earlier;
+  if (!hasAllKeys(config))
+    throw usageError(`${file}: is only one host's copy; run this command in the folder that synod init made`);
+  const key = await newKey((keys[0]?.createdMs ?? 0) + 1);
+  const recovery = { ...earlier, settings: { ...earlier.settings, ...settingsInEnvironment() }, keys: [key, ...keys] };
+  // Try the credentials and the older keys before the file is changed.
+  await (await bucketOf(recovery)).list();
+  inFolder(file, 'cannot be written', () => replaceFile(file, formatRecovery(recovery), { flush: true }));
+  const hasOldCredentials = recovery.settings.AWS_SECRET_ACCESS_KEY === earlier.settings.AWS_SECRET_ACCESS_KEY;
+  return [
+    `${file} has a new key. Replace your copy away from the hosts NOW: the old copy cannot read later restore points.`,
+    'Then run synod deploy, or copy the file to the other hosts. The next backup uploads the whole chat again.',
+    hasOldCredentials
+      ? 'WARNING: whoever has the old file can still delete the backup. Put new AWS_ credentials into this file, and revoke the old ones.'
+      : "Afterwards revoke the bucket's old credentials.",
+  ].join('\n');
+}
+
+/** @param earliestMs the key's time is at least this, so that it counts as newer even if the clock has gone back */
+async function newKey(earliestMs = 0): Promise<RecoveryKey> {
+  const identity = await (await import('../../tools/backup/bucket')).newIdentity();
+  return { identity, createdMs: Math.max(earliestMs, Math.floor(systemClock.wallMs())) };
 }
 
 /**
@@ -78,7 +117,7 @@ async function newRecovery(file: string, to: string): Promise<Recovery> {
     const advice = "put your copy of this file back, or, if the backup is another cluster's, point backup.to elsewhere";
     throw new ExitError(EXIT.config, `${file}: not found, but needed to decrypt the backup in ${to}; ${advice}`);
   }
-  return { file, to, settings, identity: await (await import('../../tools/backup/bucket')).newIdentity() };
+  return { file, to, settings, keys: [await newKey()] };
 }
 
 /**
@@ -117,13 +156,14 @@ export function setupOf(config: ClusterConfig): Uint8Array {
 }
 
 /** Reads the configuration and the keys that belong to the chosen restore point. @throws ExitError */
-export async function readSetup(points: RestorePoints, options: ReadOptions): Promise<z.infer<typeof Setup>> {
+export async function readSetup(destination: Destination, options: ReadOptions): Promise<z.infer<typeof Setup>> {
+  const points = await openForReading(destination, options);
   const chosen = await chooseRestorePoint(points, { ...options, warn: () => {} });
   if (!chosen) throw noRestorePoint(points, options);
-  const content = await points.read(chosen.manifest.setup ?? '');
+  const content = await points.read(chosen.manifest.setup ?? '', chosen.manifest);
   if (content) return Setup.parse(JSON.parse(Buffer.from(content).toString()));
   const advice = 'run synod backup again, or give --at an earlier time';
-  throw new ExitError(EXIT.data, `${points.destination.place}: the backup's copy of the keys is damaged; ${advice}`);
+  throw new ExitError(EXIT.data, `${destination.place}: the backup's copy of the keys is damaged; ${advice}`);
 }
 
 /**
@@ -140,7 +180,7 @@ export async function recoverSetup(source: string, flags: ConfigFlags & RestoreP
     throw new ExitError(EXIT.data, `${source}: not found; name the folder of a backup, or a recovery file`);
   if (!isRecoveryFile(source)) return false;
   const recovery = readRecovery(source);
-  const setup = await readSetup(await RestorePoints.open(await bucketOf(recovery)), readOptionsOf(flags));
+  const setup = await readSetup(await bucketOf(recovery, true), readOptionsOf(flags));
   const config = checkConfig(file, setup.config);
   const write = (name: string, text: string) =>
     inFolder(name, 'cannot be written', () => replaceFile(name, text, { flush: true }));

@@ -236,8 +236,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     .update(Buffer.concat(BUILD_FILES.map((file) => readFileSync(path.join(ROOT, file)))))
     .digest('hex');
   const hostRecovery = recoveryFileOf({ keys: `${HOME}/${KEYS}` });
-  const identity = isBucket(config.backup?.to) ? readRecovery(recoveryFileOf(config)).identity : undefined;
-  const recovery = identity && createHash('sha256').update(`${identity}\n`).digest('hex');
+  // A host's newest recovery key must be one of ours, or replacing its file would lose a key of the backup.
+  const anyRecoveryKey = (isBucket(config.backup?.to) ? readRecovery(recoveryFileOf(config)).keys : [])
+    .map(({ identity }) => `-e ${createHash('sha256').update(`${identity}\n`).digest('hex')}`)
+    .join(' ');
   const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const unsent = dataFoldersFor(config, host).find((folder) => readdirSync(folder).some((name) => name !== PERMIT));
   const all: readonly (Requirement | false)[] = [
@@ -254,8 +256,8 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ...(hasCaddyfile && config.certificates === 'local' ? localCaRequirementsOf(config) : []),
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
-    recovery !== undefined && [
-      `[ ! -e ${hostRecovery} ] || grep -o '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${recovery}`,
+    anyRecoveryKey !== '' && [
+      `[ ! -e ${hostRecovery} ] || grep -o -m 1 '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${anyRecoveryKey}`,
       `has a different ${hostRecovery}, which is needed to read its backup; copy that file to ${recoveryFileOf(config)}, or move it away`,
     ],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],

@@ -9,7 +9,7 @@ import { otherMembers } from '../common/folders';
 import { updateHostFolders } from '../hosts/host-folders';
 
 export interface KeygenFlags extends ConfigFlags {
-  /** Whose key to generate: `balancer`, `server-N` or `client`. If omitted, all keys are generated, unless they exist. */
+  /** Whose key to generate: `balancer`, `server-N`, `client` or `recovery`. If omitted, all keys are generated, unless they exist. */
   readonly for?: string;
   /** A server that has left, whose key is to be removed. */
   readonly remove?: string;
@@ -44,6 +44,7 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
     readPublicKeys(config, []);
     return `${config.cluster} already has its keys, in ${config.keys}`;
   }
+  if (holder === 'recovery') return (await import('../hosts/recovery')).replaceRecoveryKey(config);
   await makeKeyFor(config, holder);
   const known = readPublicKeys(config, []);
   const without = partsOf(config).filter((part) => !known.has(part));

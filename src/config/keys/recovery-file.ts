@@ -9,12 +9,25 @@ import { textOf } from './text-file';
 
 export const S3_SETTINGS = ['AWS_ENDPOINT_URL', 'AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const;
 
+/**
+ * Matches a secret key, and the comment before it in the form that age-keygen writes. It also matches a key of the wrong
+ * length, so that a damaged key is reported instead of giving way to an older one.
+ */
+const KEY_LINES = /^(?:# created: (\S+)\s+)?(AGE-SECRET-KEY-\S+)/gm;
+
+export interface RecoveryKey {
+  /** The secret key, `AGE-SECRET-KEY-1…`. */
+  readonly identity: string;
+  /** In milliseconds since 1970; 0 in a file from 0.5.0. */
+  readonly createdMs: number;
+}
+
 export interface Recovery {
   readonly file: string;
   /** `s3://BUCKET/PREFIX` */
   readonly to: string;
-  /** The secret key, `AGE-SECRET-KEY-1…`. */
-  readonly identity: string;
+  /** Newest first. The first key writes the backup, and the others only read the restore points that they wrote. */
+  readonly keys: readonly RecoveryKey[];
   readonly settings: { readonly [Name in (typeof S3_SETTINGS)[number]]?: string | undefined };
 }
 
@@ -41,18 +54,24 @@ export function readRecovery(file: string): Recovery {
   const text = textOf(file, 'run synod keygen in the folder that synod init made, and copy this file from there');
   const settingOf = (name: string) => new RegExp(`^# *${name} *= *(\\S+)`, 'm').exec(text)?.[1];
   const to = settingOf('to') ?? '';
-  const identity = /^AGE-SECRET-KEY-1[0-9A-Z]{58}(?=\s*$)/m.exec(text)?.[0];
-  if (!isBucket(to) || !identity)
+  const keys = Array.from(text.matchAll(KEY_LINES), ([, created = '', identity = '']) => ({
+    identity,
+    createdMs: Date.parse(created) || 0,
+  }));
+  if (!isBucket(to) || keys.length === 0)
     throw new ConfigError([`${file}: not a recovery file; name a copy of keys/recovery.key, or a backup's folder`]);
-  return { file, to, identity, settings: Object.fromEntries(S3_SETTINGS.map((name) => [name, settingOf(name)])) };
+  return { file, to, keys, settings: Object.fromEntries(S3_SETTINGS.map((name) => [name, settingOf(name)])) };
 }
 
-export function formatRecovery({ to, identity, settings }: Recovery): string {
+export function formatRecovery({ to, keys, settings }: Recovery): string {
   return [
     '# The recovery file of a Synod chat. Whoever has it can read the backup, with all messages and keys.',
     '# Keep a copy away from the hosts. To restore: synod restore THIS-FILE --config NEW-FOLDER',
     `# to=${to}`,
     ...S3_SETTINGS.map((name) => `# ${name}=${settings[name] ?? ''}`),
-    `${identity}\n`,
+    ...keys.flatMap(({ identity, createdMs }) =>
+      createdMs ? [`# created: ${new Date(createdMs).toISOString()}`, identity] : identity,
+    ),
+    '',
   ].join('\n');
 }

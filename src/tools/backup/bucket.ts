@@ -4,21 +4,22 @@
  * their content.
  */
 
-import { createHmac } from 'node:crypto';
+import { createHash, createHmac } from 'node:crypto';
 import {
   DeleteObjectCommand,
   GetObjectCommand,
   PutObjectCommand,
-  paginateListObjectsV2,
   S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { clipped } from '../../chat/values/text';
-import { type Recovery, settingsInEnvironment } from '../../config/keys/recovery-file';
+import { type Recovery, type RecoveryKey, settingsInEnvironment } from '../../config/keys/recovery-file';
 import { EXIT, ExitError } from '../../lib/exit';
+import { allVersions, currentObjects } from './bucket-listing';
 import { type Destination, type Listed, RESTORE_POINTS } from './destination';
 
+const OBJECTS = 'objects';
 const CONNECT_MS = 10_000;
 /** A request fails when its connection has been silent for this long. It is tried three times. */
 const SILENT_MS = 20_000;
@@ -35,17 +36,20 @@ export function newIdentity(): Promise<string> {
 }
 
 /**
- * Validates the secret key of a recovery file.
- * @throws ExitError if the key is invalid. It replaces the age library's own error, which would quote the secret key
+ * Validates the secret keys of a recovery file.
+ * @throws ExitError if a key is invalid. It replaces the age library's own error, which would quote the secret key
  */
-export async function checkIdentity({ file, identity }: Recovery): Promise<void> {
-  await identityToRecipient(identity).catch(() => {
+export async function checkIdentities({ file, keys }: Recovery): Promise<void> {
+  await Promise.all(keys.map(({ identity }) => identityToRecipient(identity))).catch(() => {
     throw new ExitError(EXIT.config, `${file}: the secret key is mistyped or damaged; use another copy of this file`);
   });
 }
 
 export class Bucket implements Destination {
   readonly place: string;
+  readonly keyMs: number;
+  readonly withOlderKey: Destination | undefined;
+  private readonly identity: string;
   private readonly client: S3Client;
   private readonly bucket: string;
   private readonly prefix: string;
@@ -53,8 +57,18 @@ export class Bucket implements Destination {
   /** Says where the credentials come from, for use in error messages. */
   private readonly origin: string;
 
-  /** Credentials in the environment override those in the recovery file. If neither has any, AWS profiles and roles are tried. */
-  constructor(private readonly recovery: Recovery) {
+  /**
+   * Credentials in the environment override those in the recovery file. If neither has any, AWS profiles and roles are tried.
+   * @param recovery without keys, the bucket can only be listed
+   */
+  constructor(
+    private readonly recovery: Recovery,
+    readonly usesOldVersions = false,
+  ) {
+    const [key, ...older]: readonly RecoveryKey[] = recovery.keys;
+    this.identity = key?.identity ?? '';
+    this.keyMs = key?.createdMs ?? 0;
+    this.withOlderKey = older.length > 0 ? new Bucket({ ...recovery, keys: older }, usesOldVersions) : undefined;
     const { env } = process;
     const [bucket = '', ...folders] = recovery.to.slice('s3://'.length).split('/').filter(Boolean);
     const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey = '' } = recovery.settings;
@@ -73,7 +87,7 @@ export class Bucket implements Destination {
       ...(this.endpoint && { endpoint: this.endpoint, forcePathStyle: true }),
       region: settings.AWS_REGION ?? 'us-east-1',
       followRegionRedirects: true,
-      // Send no optional checksums, which some servers refuse. The signature covers each body's SHA-256, and age
+      // Send no x-amz-checksum headers, which some servers refuse. The signature covers each body's SHA-256, and age
       // authenticates it.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
@@ -83,40 +97,57 @@ export class Bucket implements Destination {
 
   keyOf(name: string): string {
     if (name.startsWith(`${RESTORE_POINTS}/`)) return name;
-    return `objects/${createHmac('sha256', this.recovery.identity).update(name).digest('hex')}`;
+    return `${OBJECTS}/${createHmac('sha256', this.identity).update(name).digest('hex')}`;
   }
 
-  list(): Promise<Map<string, Listed>> {
-    const { client, bucket, prefix } = this;
+  list(withAllDeleted = false): Promise<Map<string, Listed>> {
     return this.trying(async () => {
       const stored = new Map<string, Listed>();
-      for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket: bucket, Prefix: prefix })) {
-        for (const { Key = '', LastModified, Size = 0 } of Contents) {
-          const key = Key.slice(prefix.length);
-          if (OWN_KEY.test(key))
-            stored.set(key, { writtenMs: LastModified?.getTime() ?? 0, bytes: contentBytesOf(Size) });
+      for (const listing of withAllDeleted ? [currentObjects, allVersions] : [currentObjects]) {
+        for (const folder of [RESTORE_POINTS, OBJECTS]) {
+          const versions = listing(this.client, { Bucket: this.bucket, Prefix: `${this.prefix}${folder}/` });
+          for await (const { Key = '', LastModified, Size = 0, IsLatest } of versions) {
+            const key = Key.slice(this.prefix.length);
+            const listed = { writtenMs: LastModified?.getTime() ?? 0, bytes: contentBytesOf(Size) };
+            if (OWN_KEY.test(key) && !stored.has(key)) stored.set(key, { ...listed, isDeleted: IsLatest === false });
+          }
         }
       }
       return stored;
     });
   }
 
-  async read(name: string): Promise<Uint8Array | undefined> {
-    const encrypted = await this.trying(async () => {
-      const answer = await this.client.send(new GetObjectCommand(this.addressOf(this.keyOf(name)))).catch((error) => {
-        if (error.name !== 'NoSuchKey') throw error;
-      });
-      return answer?.Body?.transformToByteArray();
+  read(name: string, isIntact: (content: Uint8Array) => boolean): Promise<Uint8Array | undefined> {
+    const { Bucket, Key } = this.addressOf(this.keyOf(name));
+    return this.trying(async () => {
+      const current = await this.decrypted(Key);
+      if (!this.usesOldVersions || (current && isIntact(current))) return current;
+      for await (const version of allVersions(this.client, { Bucket, Prefix: Key })) {
+        const old = version.Key === Key && version.IsLatest === false && (await this.decrypted(Key, version.VersionId));
+        if (old && isIntact(old)) return old;
+      }
+      return current;
     });
+  }
+
+  private async decrypted(Key: string, VersionId?: string): Promise<Uint8Array | undefined> {
+    const request = new GetObjectCommand({ Bucket: this.bucket, Key, VersionId });
+    const answer = await this.client.send(request).catch((error) => {
+      if (error.name !== 'NoSuchKey' && error.name !== 'NoSuchVersion') throw error;
+    });
+    const encrypted = await answer?.Body?.transformToByteArray();
     const decrypter = new Decrypter();
-    decrypter.addIdentity(this.recovery.identity);
+    decrypter.addIdentity(this.identity);
     return encrypted && decrypter.decrypt(encrypted).catch(() => undefined);
   }
 
   async write(name: string, content: Uint8Array): Promise<void> {
     const encrypter = new Encrypter();
-    encrypter.addRecipient(await identityToRecipient(this.recovery.identity));
-    const request = { ...this.addressOf(this.keyOf(name)), Body: await encrypter.encrypt(content) };
+    encrypter.addRecipient(await identityToRecipient(this.identity));
+    const Body = await encrypter.encrypt(content);
+    // Amazon requires a checksum in a bucket with object lock, and Content-MD5 is the one that all servers accept.
+    const ContentMD5 = createHash('md5').update(Body).digest('base64');
+    const request = { ...this.addressOf(this.keyOf(name)), Body, ContentMD5 };
     await this.trying(() => this.client.send(new PutObjectCommand(request)));
   }
 
@@ -157,7 +188,10 @@ export class Bucket implements Destination {
     if (name === 'AuthorizationHeaderMalformed')
       return [EXIT.config, `the signature is refused (${answer}); set AWS_REGION=${region} ${where}`];
     if (status === 507 || /quota|storage.?full|cap.exceeded/i.test(name + message))
-      return [EXIT.disk, `the bucket is full (${answer}); raise its quota, or lower backup.keepDays`];
+      return [
+        EXIT.disk,
+        `the bucket is full (${answer}); raise its quota, lower backup.keepDays, or let its old versions expire`,
+      ];
     if (status === 401 || status === 403)
       return [EXIT.config, `access is refused (${answer}); check the credentials in ${this.origin}, and their rights`];
     return [

@@ -46,6 +46,9 @@ import {
  */
 const ORIGINAL_GONE_MS = 3_600_000;
 
+/** The types of the log entries that record a backup's result. */
+const BACKUP_ENTRIES: readonly string[] = ['backed-up', 'backup-report', 'backup-figures'];
+
 export interface RestorePointOptions extends CopyOptions {
   /** The gateways' public key, which identifies the cluster even after a restore. */
   readonly owner: string | undefined;
@@ -54,6 +57,12 @@ export interface RestorePointOptions extends CopyOptions {
   /** The probability with which each object that is already in the backup is read back and verified while a restore point is added. */
   readonly checkedShare: number;
   readonly progress: Progress;
+  /**
+   * Called before anything is written, once the backup is known to be this cluster's. Pruning belongs here, because a
+   * full destination accepts no write until something is deleted.
+   * @param nowMs the time on the server's clock
+   */
+  readonly makeRoom: (nowMs: number) => Promise<void>;
 }
 
 export interface Added {
@@ -93,6 +102,7 @@ class Upload {
     const earlier = await this.piecesAfter(snapshot, first, await source.status());
     const tail = await source.tailFrom(earlier.at(-1)?.start ?? first);
     const { newest, generation } = await placeAmong(points, tail, options.owner);
+    await options.makeRoom(tail.wallMs);
     const names: string[] = [];
     for (const [at, file] of files.entries()) {
       options.progress(`copying file ${at + 1} of ${files.length}, ${formatBytes(points.writtenBytes)} written`);
@@ -131,8 +141,7 @@ class Upload {
    * is empty unless that restore point starts from the same snapshot, and the server has applied all of its rounds.
    */
   private async piecesAfter(snapshot: KeptFile | undefined, first: number, { logId, applied }: ServerStatus) {
-    const newest = this.points.all.at(-1);
-    const manifest = newest && (await this.points.manifestOf(newest));
+    const { manifest } = (await this.points.newest()) ?? {};
     if (manifest?.logId !== logId || manifest.round > applied) return [];
     const index = await this.points.indexOf(manifest);
     if (!index || index.snapshot?.name !== snapshot?.name) return [];
@@ -222,26 +231,26 @@ export function* piecesOf(first: number, end: number): Iterable<Rounds> {
 function isQuiet(values: readonly Uint8Array[]): boolean {
   const batches = values.map((value) => decodeBatch(value));
   const entries = batches.flatMap((batch) => ('bad' in batch ? [] : batch.entries));
-  return entries.every((entry) => isMarker(entry) || entry.type === 'backed-up' || entry.type === 'backup-report');
+  return entries.every((entry) => isMarker(entry) || BACKUP_ENTRIES.includes(entry.type));
 }
 
 /**
  * Checks that this cluster may add to the backup. Adding makes older restore points expire, which must not destroy the
  * only copy of any messages.
  * @returns the number of logs that wrote to this backup before this cluster's log (`generation`), and the newest
- * restore point if this log wrote it
+ * restore point if this log wrote it with the current recovery key
  * @throws ExitError if the backup has messages that the log lacks, unless the cluster was deliberately restored
  */
 async function placeAmong(points: RestorePoints, tail: LogTail, owner: string | undefined) {
   const { logId } = tail.status;
   const refusal = (what: string) =>
     new ExitError(EXIT.data, `${points.destination.place}: ${what}; keep that backup, and point backup.to elsewhere`);
-  let newest: Manifest | undefined;
+  const { point: newestPoint, manifest: newest } = (await points.newest()) ?? {};
+  const plausible = points.all.filter((point) => points.isPlausible(point));
   for (const point of points.all.toReversed()) {
     const manifest = await points.manifestOf(point);
-    newest ??= manifest;
     if (!newest || manifest?.logId !== logId) continue;
-    const isRecent = tail.wallMs - (points.all.at(-1)?.timeMs ?? 0) < ORIGINAL_GONE_MS;
+    const isRecent = tail.wallMs - (newestPoint?.timeMs ?? 0) < ORIGINAL_GONE_MS;
     if (manifest.generation > newest.generation && isRecent)
       throw new ExitError(
         EXIT.data,
@@ -249,10 +258,11 @@ async function placeAmong(points: RestorePoints, tail: LogTail, owner: string | 
       );
     if (isRolledBack(tail, manifest))
       throw refusal('the backup there has messages that the cluster has lost in a rollback');
-    const isNewest = point.name === points.all.at(-1)?.name;
-    return { newest: isNewest ? manifest : undefined, generation: manifest.generation };
+    const isNewest = manifest === newest && plausible.every(({ timeMs }) => timeMs <= point.timeMs);
+    const hasCurrentKey = points.destinationOf(manifest) === points.destination;
+    return { newest: isNewest && hasCurrentKey ? manifest : undefined, generation: manifest.generation };
   }
-  if (points.all.length === 0) return { newest: undefined, generation: 0 };
+  if (!newest && plausible.length === 0) return { newest: undefined, generation: 0 };
   if (!newest)
     throw refusal('the restore points cannot be read: they are damaged, or encrypted for another recovery file');
   if (!beganFromBackup(logId) || newest.owner !== owner) throw refusal("holds another cluster's backup");

@@ -11,25 +11,41 @@ import { KINDS } from '../../store/journal/files';
 export const RESTORE_POINTS = 'points';
 export const INDEXES = 'indexes';
 export const ROUNDS = 'rounds';
-const FOLDERS: readonly string[] = [...KINDS, RESTORE_POINTS, INDEXES, ROUNDS];
+/** The restore points are listed first, so that one which is added meanwhile does not appear without its objects. */
+const FOLDERS: readonly string[] = [RESTORE_POINTS, ...KINDS, INDEXES, ROUNDS];
 
 export interface Listed {
   /** In milliseconds since 1970. */
   readonly writtenMs: number;
   /** The length of the content, before any encryption. */
   readonly bytes: number;
+  /** Whether only old versions of the object are left, in a bucket with versioning. */
+  readonly isDeleted?: boolean;
 }
 
 /** Each method throws an `ExitError` if the destination cannot be used. */
 export interface Destination {
   /** The destination's path or URL, for use in messages to the user. */
   readonly place: string;
+  /** When the recovery key that encrypts the objects was created, in milliseconds since 1970; 0 if that is unknown. */
+  readonly keyMs?: number;
+  /** The same bucket, as it is read with the recovery key that this one's has replaced. */
+  readonly withOlderKey?: Destination | undefined;
+  /** Whether an old version is read in place of an object that is deleted or damaged. A writer repairs such objects instead. */
+  readonly usesOldVersions?: boolean;
   /** The key under which an object is stored. A restore point's manifest is stored under its plain name. */
   keyOf(name: string): string;
-  /** All objects, by their keys. */
-  list(): Promise<Map<string, Listed>>;
-  /** @returns undefined if the object is missing or unreadable */
-  read(name: string): Promise<Uint8Array | undefined>;
+  /**
+   * All objects, by their keys.
+   * @param withAllDeleted whether to list all deleted objects, which can take long. Otherwise they are listed only as far
+   * as is needed to show that the newest restore point was deleted
+   */
+  list(withAllDeleted?: boolean): Promise<Map<string, Listed>>;
+  /**
+   * @param isIntact chooses among the versions of the object. If none is intact, the current one is returned
+   * @returns undefined if the object is missing or unreadable
+   */
+  read(name: string, isIntact: (content: Uint8Array) => boolean): Promise<Uint8Array | undefined>;
   /** Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object. */
   write(name: string, content: Uint8Array): Promise<void>;
   remove(key: string): Promise<void>;

@@ -10,11 +10,12 @@ import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
 import { errorCode } from '../../lib/files';
 import { UNBOUNDED, unpack } from '../../protocol/wire/msgpack';
 import { openStored } from '../../store/data-folder/load';
+import { isContentOf } from '../../store/journal/files';
 import { openFiles, openUnlocked } from '../../store/journal/server-storage';
 import { type Destination, FolderDestination, ROUNDS } from './destination';
 import { Backup, type Progress, withBackup } from './folder';
 import { replay } from './from-cluster';
-import { DAMAGED, type Index, type Manifest, objectsOf, type RestorePoint, RestorePoints } from './restore-points';
+import { type Complete, DAMAGED, type RestorePoint, RestorePoints } from './restore-points';
 
 export interface ReadOptions {
   /** Ignore restore points after this time, in milliseconds since 1970. */
@@ -29,10 +30,17 @@ export interface ReadOptions {
   readonly warn: (text: string) => void;
 }
 
-export interface Chosen {
-  readonly point: RestorePoint;
-  readonly manifest: Manifest;
-  readonly index: Index;
+/**
+ * Lists a backup for reading. If the wanted restore point is not intact, the listing includes the objects that a bucket
+ * keeps as old versions.
+ * @throws ExitError
+ */
+export async function openForReading(destination: Destination, { atMs = Infinity }: ReadOptions) {
+  const points = await RestorePoints.open(destination);
+  if (!destination.usesOldVersions) return points;
+  const wanted = points.all.findLast(({ timeMs }) => timeMs <= atMs);
+  const isIntact = wanted && !points.hasLostNewest && (await points.ifComplete(wanted));
+  return isIntact ? points : RestorePoints.open(destination, true);
 }
 
 /**
@@ -40,24 +48,25 @@ export interface Chosen {
  * it was being written.
  * @throws ExitError
  */
-export async function chooseRestorePoint(points: RestorePoints, options: ReadOptions): Promise<Chosen | undefined> {
+export async function chooseRestorePoint(points: RestorePoints, options: ReadOptions): Promise<Complete | undefined> {
   const { atMs = Infinity, logIds, warn } = options;
+  const { place } = points.destination;
   const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
-  for (const [skipped, point] of candidates.entries()) {
-    const chosen = await ifComplete(points, point);
-    if (!chosen) continue;
-    if (skipped > 0) warn(`${points.destination.place}: the restore points after ${timeOf(point)} are incomplete`);
+  let skipped: string | undefined;
+  for (const point of candidates) {
+    const chosen = await points.ifComplete(point);
+    if (!chosen) {
+      if (await points.manifestOf(point)) skipped ??= 'are incomplete';
+      else if (points.isPlausible(point)) skipped = 'are damaged, or need a newer recovery file';
+      continue;
+    }
+    if (skipped) warn(`${place}: the restore points after ${timeOf(point)} ${skipped}`);
+    if (points.needsOldVersions(chosen))
+      warn(`${place}: the restore point of ${timeOf(point)} was deleted, and is read from the bucket's old versions`);
     if (point.timeMs !== atMs && !logIds?.includes(chosen.manifest.logId)) await refuseFork(points, chosen, candidates);
     return chosen;
   }
   return undefined;
-}
-
-async function ifComplete(points: RestorePoints, point: RestorePoint): Promise<Chosen | undefined> {
-  const manifest = await points.manifestOf(point);
-  const index = manifest && (await points.indexOf(manifest));
-  const isComplete = index && objectsOf(manifest, index).every((name) => points.has(name));
-  return isComplete ? { point, manifest, index } : undefined;
 }
 
 /**
@@ -65,10 +74,14 @@ async function ifComplete(points: RestorePoints, point: RestorePoint): Promise<C
  * too. That happens if an old host comes back, or after a restore rehearsal. Only the operator can decide which
  * cluster's data to use.
  */
-async function refuseFork(points: RestorePoints, chosen: Chosen, newestFirst: readonly RestorePoint[]): Promise<void> {
-  for (const point of newestFirst) {
+async function refuseFork(
+  points: RestorePoints,
+  chosen: Complete,
+  newestFirst: readonly RestorePoint[],
+): Promise<void> {
+  for (const point of newestFirst.filter((one) => !points.isDeleted(one))) {
     const { generation = 0 } = (await points.manifestOf(point)) ?? {};
-    if (generation <= chosen.manifest.generation || !(await ifComplete(points, point))) continue;
+    if (generation <= chosen.manifest.generation || !(await points.ifComplete(point))) continue;
     const choice = `--at ${timeOf(point)} for the restored cluster, or --at ${timeOf(chosen.point)} for the original`;
     const what = 'a restored cluster and its original have both written to this backup, and their messages may differ';
     throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
@@ -97,7 +110,7 @@ export async function withRestorePoint<Result>(
 ): Promise<Result> {
   const { place } = destination;
   const { atMs, progress } = options;
-  const points = await RestorePoints.open(destination);
+  const points = await openForReading(destination, options);
   const chosen = await chooseRestorePoint(points, options);
   // For a full backup without a usable restore point, `withBackup` gives the more precise error.
   const isFull = destination instanceof FolderDestination && !existsSync(path.join(place, ROUNDS));
@@ -108,7 +121,7 @@ export async function withRestorePoint<Result>(
   return withScratch(async (folder) => {
     const files = await openFiles(folder, 'write');
     try {
-      await download(points, chosen.index, folder, progress);
+      await download(points, chosen, folder, progress);
       const backup = new Backup(folder, files, progress, undefined, place);
       await replayRestorePoint(points, chosen, backup, options);
       return await use(backup);
@@ -141,10 +154,16 @@ export async function withScratch<Result>(use: (folder: string) => Promise<Resul
 }
 
 /** Downloads a restore point's files, and skips unreadable ones. `Backup.load` reports those, and a repair can use the rest. */
-async function download({ destination }: RestorePoints, { files }: Index, folder: string, progress: Progress) {
+async function download(
+  points: RestorePoints,
+  { manifest, index: { files } }: Complete,
+  folder: string,
+  progress: Progress,
+) {
   for (const [at, name] of files.entries()) {
     progress(`reading file ${at + 1} of ${files.length}`);
-    const content = await destination.read(name);
+    const isIntact = (content: Uint8Array) => name.endsWith(DAMAGED) || isContentOf(name, content);
+    const content = await points.destinationOf(manifest).read(name, isIntact);
     if (content) inScratch(folder, () => writeFileSync(path.join(folder, name.replace(DAMAGED, '')), content));
   }
 }
@@ -161,7 +180,7 @@ function inScratch<Result>(folder: string, act: () => Result): Result {
 /** Replays a restore point's rounds, and saves the result as the snapshot of `backup`, which already holds its files. */
 async function replayRestorePoint(
   points: RestorePoints,
-  chosen: Chosen,
+  chosen: Complete,
   backup: Backup,
   options: ReadOptions,
 ): Promise<void> {
@@ -177,7 +196,7 @@ async function replayRestorePoint(
   if (start && 'bad' in start) throw damage(`the snapshot cannot be used: ${start.bad}`);
   const values: Uint8Array[] = [];
   for (const name of manifest.rounds) {
-    const content = await points.read(name);
+    const content = await points.read(name, manifest);
     const piece = content && unpack(content, (row) => row as readonly Uint8Array[], UNBOUNDED);
     if (!piece || 'bad' in piece) throw damage(`${name} is damaged`);
     values.push(...piece);
@@ -191,6 +210,6 @@ async function replayRestorePoint(
   await backup.writeLabel(chat, manifest.round, await backup.keep(chat, history, manifest.round));
 }
 
-function timeOf({ timeMs }: RestorePoint): string {
+export function timeOf({ timeMs }: Pick<RestorePoint, 'timeMs'>): string {
   return new Date(timeMs).toISOString();
 }

@@ -78,7 +78,14 @@ async function backUp(folder: string, { change = (answer) => answer, writes = In
     ...thisMachine,
     timers: { ...systemTimers, after: (ms: number, act: () => void) => systemTimers.after(ms / 50, act) },
   };
-  const defaults = { owner: 'ours', setup: undefined, checkedShare: 0, progress: () => {}, withoutMajority: false };
+  const defaults = {
+    makeRoom: async () => {},
+    owner: 'ours',
+    setup: undefined,
+    checkedShare: 0,
+    progress: () => {},
+    withoutMajority: false,
+  };
   const points = await RestorePoints.open(destination);
   try {
     return {
@@ -221,6 +228,16 @@ test('pruning a backup deletes the files that only expired restore points need, 
   expect(readdirSync(path.join(folder, 'rounds'))).not.toContain('young');
   for (const kind of ['points', 'indexes', 'snapshots']) expect(readdirSync(path.join(folder, kind))).toHaveLength(1);
   expect(await textsIn(folder)).toEqual(posted);
+});
+
+test('a backup makes room before its first write, but not in the backup of another cluster', async () => {
+  const folder = newFolder();
+  const makeRoom = jest.fn(async () => {});
+  await expect(backUp(folder, { makeRoom, writes: 0 })).rejects.toBe('killed');
+  expect(makeRoom).toHaveBeenCalledTimes(1);
+  await backUp(folder);
+  await expect(backUp(folder, { makeRoom, change: asRestored, owner: 'theirs' })).rejects.toThrow('another cluster');
+  expect(makeRoom).toHaveBeenCalledTimes(1);
 });
 
 test('pruning deletes no object while the index of any restore point is unreadable', async () => {

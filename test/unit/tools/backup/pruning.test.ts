@@ -99,6 +99,53 @@ test.each([
   expect([...bucket.objects.keys()]).toEqual(before);
 });
 
+describe('an object that is named like a restore point, but is none,', () => {
+  const FAR_FUTURE = 'points/9999-12-31T23-59-59.999Z';
+
+  test('neither dates a new restore point, nor keeps old objects from being pruned', async () => {
+    const bucket = new MemoryBucket();
+    const unneeded = await bucket.put('rounds', 'not named by a manifest');
+    await bucket.write(FAR_FUTURE, Buffer.alloc(0));
+    expect(await bucket.addRestorePoint('first')).toMatchObject({ timeMs: MIDNIGHT_MS });
+    await bucket.pruneAfter(2 * DAY_MS);
+    expect(await bucket.read(unneeded)).toBeUndefined();
+  });
+
+  test('does not make the last real restore point expire', async () => {
+    const bucket = new MemoryBucket();
+    const { name } = await bucket.addRestorePoint('first');
+    await bucket.write(name.replace('T00', 'T01'), Buffer.alloc(0));
+    await bucket.pruneAfter(30 * DAY_MS);
+    expect(await bucket.read(name)).toBeDefined();
+  });
+
+  test('is deleted once it is older than the retention period, and a later restore point is a day old', async () => {
+    const bucket = new MemoryBucket();
+    await bucket.write(FAR_FUTURE, Buffer.alloc(0));
+    bucket.nowMs += 1;
+    await bucket.addRestorePoint('first');
+    await bucket.pruneAfter(2 * DAY_MS - 1);
+    expect(await bucket.read(FAR_FUTURE)).toBeDefined();
+    await bucket.pruneAfter(1);
+    expect(await bucket.read(FAR_FUTURE)).toBeUndefined();
+  });
+
+  test('is ignored if its name has no valid date', async () => {
+    const bucket = new MemoryBucket();
+    await bucket.write('points/2027-13-45T00-00-00.000Z', Buffer.alloc(0));
+    expect((await RestorePoints.open(bucket)).all).toEqual([]);
+  });
+});
+
+test('a restore point that lacks an object does not make the complete one before it expire', async () => {
+  const bucket = new MemoryBucket();
+  const { name } = await bucket.addRestorePoint('first');
+  await bucket.addRestorePoint('second', { rounds: ['rounds/missing'] });
+  await bucket.pruneAfter(30 * DAY_MS);
+  const points = await RestorePoints.open(bucket);
+  expect([points.all.length, await points.ifComplete({ name, timeMs: MIDNIGHT_MS })]).toEqual([2, expect.anything()]);
+});
+
 describe('at the boundaries of the retention period,', () => {
   /** Whether the first of two restore points has expired. All times are relative to a midnight, and `keepDays` is 5. */
   function hasExpired(addedMs: number, replacedMs: number, nowMs: number): boolean {

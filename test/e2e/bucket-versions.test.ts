@@ -1,0 +1,148 @@
+/** Restore points in a bucket with versioning, and with a recovery file that has several keys. */
+import fc from 'fast-check';
+import { DAY_MS } from '../../src/chat/values/limits';
+import type { RecoveryKey } from '../../src/config/keys/recovery-file';
+import { FORMAT } from '../../src/store/journal/folder';
+import { Bucket, newIdentity } from '../../src/tools/backup/bucket';
+import { chooseRestorePoint, openForReading } from '../../src/tools/backup/reading';
+import { nameOf, RestorePoints } from '../../src/tools/backup/restore-points';
+import { FakeBucket } from './bucket';
+
+// Jest cannot load age, which is an ES module. This stand-in puts the key before the content; bucket.test.ts runs the real one.
+jest.mock('age-encryption', () => ({
+  generateX25519Identity: async () => crypto.randomUUID(),
+  identityToRecipient: async (identity: string) => identity,
+  Encrypter: class {
+    key = '';
+    addRecipient = (key: string) => Object.assign(this, { key });
+    encrypt = async (content: Uint8Array) => Buffer.concat([Buffer.from(this.key), content]);
+  },
+  Decrypter: class {
+    key = '';
+    addIdentity = (key: string) => Object.assign(this, { key });
+    decrypt = async (stored: Uint8Array) =>
+      Buffer.from(stored).indexOf(this.key) === 0 ? stored.subarray(this.key.length) : Promise.reject('another key');
+  },
+}));
+
+let server: FakeBucket;
+let settings: NodeJS.ProcessEnv;
+let oldKey: RecoveryKey;
+let newKey: RecoveryKey;
+
+beforeEach(async () => {
+  server = new FakeBucket();
+  server.isVersioned = true;
+  settings = await server.start();
+  oldKey = { identity: await newIdentity(), createdMs: 0 };
+  newKey = { identity: await newIdentity(), createdMs: Date.now() };
+});
+afterEach(() => server.stop());
+
+function bucketWith(keys: readonly RecoveryKey[], usesOldVersions = false): Bucket {
+  return new Bucket({ file: 'recovery.key', to: 's3://bucket/chat', settings, keys }, usesOldVersions);
+}
+
+/** Adds a restore point whose log is `text`. @returns the keys of its manifest and its log on the server */
+async function add(text: string, keys = [oldKey]) {
+  const bucket = bucketWith(keys);
+  const points = await RestorePoints.open(bucket);
+  const name = nameOf('rounds', Buffer.from(text));
+  await points.write(name, Buffer.from(text));
+  const index = await points.putIndex({ files: [] });
+  const point = await points.add(Date.now(), {
+    format: FORMAT,
+    logId: 'a',
+    generation: 0,
+    round: 1,
+    index,
+    rounds: [name],
+  });
+  return { ...point, manifestKey: `chat/${point.name}`, logName: name, logKey: `chat/${bucket.keyOf(name)}` };
+}
+
+/** Reads the log of the restore point that a restore would choose. */
+async function restored(keys = [oldKey], atMs?: number) {
+  const warnings: string[] = [];
+  const options = { atMs, progress: () => {}, warn: (text: string) => warnings.push(text) };
+  const points = await openForReading(bucketWith(keys, true), options);
+  const { manifest } = (await chooseRestorePoint(points, options)) ?? {};
+  const content = await points.read(manifest?.rounds[0] ?? '', manifest);
+  return { text: Buffer.from(content ?? []).toString(), warnings: warnings.join('\n') };
+}
+
+test('a listing has exactly the current objects, even if the server ends it early after deleted keys', async () => {
+  server.countsDeletedKeys = true;
+  const runs = fc.array(fc.record({ length: fc.integer({ min: 1, max: 20 }), isDeleted: fc.boolean() }), {
+    maxLength: 6,
+  });
+  const property = fc.asyncProperty(runs, async (all) => {
+    server.objects.clear();
+    server.oldVersions.clear();
+    const deletions = all.flatMap(({ length, isDeleted }) => Array<boolean>(length).fill(isDeleted));
+    for (const [at, isDeleted] of deletions.entries()) {
+      const key = `chat/objects/${at.toString(16).padStart(64, '0')}`;
+      server.put(key, Buffer.from('content'));
+      if (isDeleted) server.remove(key);
+    }
+    const listed = [...(await bucketWith([oldKey]).list())].filter(([, { isDeleted }]) => !isDeleted);
+    expect(listed.map(([key]) => `chat/${key}`).sort()).toEqual([...server.objects.keys()]);
+  });
+  await fc.assert(property, { numRuns: 40 });
+});
+
+describe('a restore reads old versions', () => {
+  test.each(['manifestKey', 'logKey'] as const)('if the %s of the newest restore point was deleted', async (part) => {
+    await add('first');
+    server.remove((await add('second'))[part]);
+    expect(await restored()).toEqual({ text: 'second', warnings: expect.stringContaining('was deleted') });
+  });
+
+  test('if objects were overwritten, even by somebody who has the key', async () => {
+    const { name, logName, logKey } = await add('first');
+    await bucketWith([oldKey]).write(name, Buffer.from('overwritten'));
+    await bucketWith([oldKey]).write(logName, Buffer.from('overwritten'));
+    server.put(logKey, Buffer.from('overwritten again'));
+    expect((await restored()).text).toBe('first');
+  });
+
+  test('if it asks for a time before the oldest remaining restore point', async () => {
+    const first = await add('first');
+    await add('second');
+    server.remove(first.manifestKey);
+    expect(await restored()).toEqual({ text: 'second', warnings: '' });
+    expect((await restored([oldKey], first.timeMs)).text).toBe('first');
+  });
+});
+
+test('a writer takes a deleted or overwritten object for missing, although the bucket has an old version of it', async () => {
+  const { logName, logKey } = await add('first');
+  server.put(logKey, Buffer.from('overwritten'));
+  expect(await (await RestorePoints.open(bucketWith([oldKey]))).read(logName)).toBeUndefined();
+  for (const key of server.objects.keys()) server.remove(key);
+  const points = await RestorePoints.open(bucketWith([oldKey]));
+  expect([points.all, points.has(logName)]).toEqual([[], false]);
+});
+
+describe('after the recovery key was replaced,', () => {
+  test('a restore point with the old key counts only until the new key has written one', async () => {
+    await add('before the hosts had the new key');
+    expect(await restored([newKey, oldKey])).toEqual({ text: 'before the hosts had the new key', warnings: '' });
+    const { timeMs } = await add('with the new key', [newKey, oldKey]);
+    while (Date.now() <= timeMs);
+    await add('written by the host that has left');
+    expect((await restored([newKey, oldKey])).text).toBe('with the new key');
+  });
+
+  test("pruning keeps the old key's objects as long as their restore point, and then deletes them", async () => {
+    const keys = [newKey, oldKey];
+    const { logKey } = await add('the same log');
+    await add('the same log', keys);
+    const pruneAfter = async (days: number) =>
+      (await RestorePoints.open(bucketWith(keys))).prune(Date.now() + days * DAY_MS, 1);
+    expect([...(await pruneAfter(0.5))].map((key) => `chat/${key}`)).toContain(logKey);
+    await pruneAfter(3);
+    expect([server.objects.has(logKey), server.points]).toEqual([false, 1]);
+    expect(await restored([newKey])).toEqual({ text: 'the same log', warnings: '' });
+  });
+});
