@@ -96,7 +96,7 @@ export async function replaceRecoveryKey(config: ClusterConfig): Promise<string>
     'Then run synod deploy, or copy the file to the other hosts. The next backup uploads the whole chat again.',
     hasOldCredentials
       ? 'WARNING: whoever has the old file can still delete the backup. Put new AWS_ credentials into this file, and revoke the old ones.'
-      : "Afterwards revoke the bucket's old credentials.",
+      : "The file now has the bucket's credentials from your environment. Afterwards revoke the old ones.",
   ].join('\n');
 }
 

@@ -14,7 +14,14 @@ import { serverHolder } from '../../config/keys/holders';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
-import { type ClusterConfig, hostOf, isAddress, isLoopbackHost, type ServerConfig } from '../../config/schema';
+import {
+  type ClusterConfig,
+  hostOf,
+  isAddress,
+  isBucket,
+  isLoopbackHost,
+  type ServerConfig,
+} from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import type { Transport } from '../../protocol/transport/transport';
@@ -114,6 +121,9 @@ export async function members(
   if (flags.deploy) await untilServing(config, shellsOf(config, hostsIn(config)), flags.timeout);
 }
 
+const REPLACE_RECOVERY_KEY =
+  'If you cannot, or do not trust it, run synod keygen --for recovery: otherwise it can read all later backups.';
+
 function lastSteps(before: ClusterConfig, config: ClusterConfig, leavers: readonly number[]): readonly string[] {
   const hosts = hostsIn(config);
   const gone = hostsIn(before).filter((host) => !hosts.includes(host));
@@ -122,6 +132,7 @@ function lastSteps(before: ClusterConfig, config: ClusterConfig, leavers: readon
     return [
       ...dns,
       `Take ${gone.join(', ')} out of DNS, stop Synod there, and delete its folder: it has keys and all messages.`,
+      ...(isBucket(config.backup?.to) ? [REPLACE_RECOVERY_KEY] : []),
     ];
   return leavers.length > 0
     ? ['A removed server stops once it has this configuration. Then delete its data folder.']

@@ -1,9 +1,9 @@
 /** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
 
 import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config/keys/generate';
-import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
+import { BALANCER, CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
 import { keygenCommand, readPublicKeys } from '../../config/keys/public-keys';
-import type { ClusterConfig } from '../../config/schema';
+import { type ClusterConfig, isBucket } from '../../config/schema';
 import { type ConfigFlags, configOf } from '../common/context';
 import { otherMembers } from '../common/folders';
 import { updateHostFolders } from '../hosts/host-folders';
@@ -26,7 +26,8 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
   const summary = await change(config, flags);
   if (config.backup) await (await import('../hosts/recovery')).recoveryOf(config);
   if (flags.for || flags.remove || flags.addresses || config.backup) await updateHostFolders(config);
-  return summary;
+  const isRevoking = flags.remove !== undefined || flags.for === CLIENT || flags.for === BALANCER;
+  return isRevoking && isBucket(config.backup?.to) ? `${summary}\n${REPLACE_RECOVERY_KEY}` : summary;
 }
 
 async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
@@ -68,6 +69,8 @@ export async function permitAll({ storage, servers }: ClusterConfig): Promise<vo
 
 const COPY_PUBLIC_KEYS =
   'Copy public.json to the other hosts of the cluster, if there are any. Running processes read it by themselves.';
+const REPLACE_RECOVERY_KEY =
+  'The backup holds the shared keys. To lock out a host that has left, run synod keygen --for recovery before you deploy.';
 const NEW_KEY_FILE = 'Gateways and terminals need the new client.key, or a new link. Then restart the gateways.';
 
 function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
