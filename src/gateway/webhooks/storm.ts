@@ -15,6 +15,9 @@ import { alertCard, alertKeyOf } from './alerts';
 const MAX_STORM_BYTES = 256 * 1024 * 1024;
 /** Reading ends at an alert or another value of this size, because the parser holds a value until it is complete. */
 const MAX_VALUE_BYTES = 256 * 1024;
+/** Once an alert or another value has `LARGE_VALUE_BYTES`, its strings are cut short, so that long annotations do not end the reading. */
+const LARGE_VALUE_BYTES = 64 * 1024;
+const CUT_STRING_BYTES = 1024;
 /** How many alerts are kept with their texts. That leaves rows for the other alerts of the webhook's owner. */
 const MAX_STORM_ALERTS = 6000;
 const ALERTS_UNITS = 4 * 1024 * 1024;
@@ -23,6 +26,7 @@ const MAX_RESOLVED_KEYS = 32_768;
 const KEYS_UNITS = 2 * 1024 * 1024;
 const MAX_COUNTED_NAMES = 1000;
 const FIELDS = ['groupKey', 'truncatedAlerts', 'externalURL', 'title'];
+const [QUOTE, BACKSLASH, LETTER_U, OPENING_BRACE, CLOSING_BRACE] = new TextEncoder().encode('"\\u{}');
 const UNREAD_CARD = {
   title: 'Some alerts could not be read',
   text: 'A large request from the monitor was cut short, or could not be read to its end. Look at the monitor for the missing alerts.',
@@ -60,7 +64,38 @@ class Shortlist {
   }
 }
 
+/** Cuts the long strings in a stream of JSON. The parser has no such option, and would hold each string whole. */
+class StringCutter {
+  private isInString = false;
+  private isSkipping = false;
+  private stringBytes = 0;
+  /** How many objects are open, and the size so far of the present alert or field of the payload. */
+  private depth = 0;
+  private valueBytes = 0;
+  /** How many bytes of an escape sequence are still to come. */
+  private escapeBytes = 0;
+
+  keeps(byte: number): boolean {
+    if (this.escapeBytes > 0) this.escapeBytes = byte === LETTER_U ? 4 : this.escapeBytes - 1;
+    else if (byte === QUOTE) {
+      this.isInString = !this.isInString;
+      this.isSkipping = false;
+      this.stringBytes = 0;
+    } else if (this.isInString) {
+      const startsCharacter = (byte & 0xc0) !== 0x80;
+      this.isSkipping ||=
+        startsCharacter && this.stringBytes >= CUT_STRING_BYTES && this.valueBytes >= LARGE_VALUE_BYTES;
+      if (byte === BACKSLASH) this.escapeBytes = 1;
+    } else if (byte === OPENING_BRACE) this.depth += 1;
+    else if (byte === CLOSING_BRACE) this.depth -= 1;
+    this.stringBytes += 1;
+    this.valueBytes = this.isInString || this.depth > 1 ? this.valueBytes + 1 : 0;
+    return !this.isSkipping;
+  }
+}
+
 export class Storm {
+  private readonly cutter = new StringCutter();
   private readonly parser = new JSONParser({
     paths: ['$.alerts.*', ...FIELDS.map((name) => `$.${name}`)],
     keepStack: false,
@@ -75,7 +110,7 @@ export class Storm {
   private readonly firingByName = new Map<string, number>();
   private firingCount = 0;
   private bytes = 0;
-  private bytesAtLastValue = 0;
+  private valueBytes = 0;
   /** Whether the list of alerts and `groupKey` were read. Grafana's long `message` after them need not be. */
   private isComplete = false;
 
@@ -84,7 +119,7 @@ export class Storm {
       this.isComplete = true;
     };
     this.parser.onValue = ({ key, value, stack }) => {
-      this.bytesAtLastValue = this.bytes;
+      this.valueBytes = 0;
       if (stack.length > 1) return isAlert(value) ? this.add(fieldsOf(value)) : undefined;
       this.fields[key as string] = stringOf(value);
       this.isComplete = this.hasAlerts && 'groupKey' in this.fields;
@@ -103,12 +138,14 @@ export class Storm {
   /** Reads the next chunk. @returns whether to go on, which is false at a limit and after invalid JSON */
   write(chunk: Uint8Array): boolean {
     this.bytes += chunk.length;
+    const kept = chunk.filter((byte) => this.cutter.keeps(byte));
+    this.valueBytes += kept.length;
     try {
-      this.parser.write(chunk);
+      this.parser.write(kept);
     } catch {
       return false;
     }
-    return this.bytes < MAX_STORM_BYTES && this.bytes - this.bytesAtLastValue < MAX_VALUE_BYTES;
+    return this.bytes < MAX_STORM_BYTES && this.valueBytes < MAX_VALUE_BYTES;
   }
 
   /** Converts what was kept to alert reports. */

@@ -167,9 +167,27 @@ describe('a storm', () => {
     expect(firingKeysOf(world)).toEqual([]);
   });
 
-  test("is complete although Grafana's message after its alerts is too long to read", () => {
+  test("is complete although it is cut short in Grafana's message after its alerts", () => {
     const json = JSON.stringify({ alerts: alertsOf(1, 'Pod', 'warning'), groupKey: 'a', message: 'x'.repeat(300_000) });
-    expect(eventsIn(json).flatMap(({ key, state }) => (state === 'firing' ? key : []))).toEqual(['Pod0']);
+    expect(eventsIn(json.slice(0, -9)).flatMap(({ key, state }) => (state === 'firing' ? key : []))).toEqual(['Pod0']);
+  });
+
+  test('is read beyond an alert with many long annotations, and the next alert keeps its long text', () => {
+    const annotations = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`log${at}`, '{'.repeat(70_000)]));
+    const large = { annotations, ...alertsOf(1, 'Large', 'warning')[0] };
+    const next = { ...alertsOf(1, 'Db', 'critical')[0], annotations: { description: `${'x '.repeat(800)}end` } };
+    const json = bodyOf([large, next]);
+    expect(eventsIn(json).flatMap(({ key, state }) => (state === 'firing' ? key : []))).toEqual(['Db0', 'Large0']);
+    expect(reportsIn(json)[0]?.card?.text).toContain('end');
+  });
+
+  test.each(['x', '"', '\\', '\u0001', 'é', '😀'])('is read beyond an annotation of 400,000 times %j', (character) => {
+    for (const start of ['', 'a', 'ab', 'abc']) {
+      const annotations = { log: start + character.repeat(400_000) };
+      const large = { ...alertsOf(1, 'Large', 'warning')[0], annotations };
+      const firing = eventsIn(bodyOf([large], alertsOf(1, 'Db', 'critical'))).filter(({ state }) => state === 'firing');
+      expect(firing.map(({ key }) => key)).toEqual(['Db0', 'Large0']);
+    }
   });
 
   const warnings = alertsOf(2, 'Pod', 'warning');
@@ -177,7 +195,6 @@ describe('a storm', () => {
 
   test.each([
     ['is cut short', cut],
-    ['has a very long annotation', bodyOf(warnings, [{ labels: {}, annotations: { log: 'x'.repeat(400_000) } }])],
     ['has an alert with too many values', bodyOf(warnings, [{ labels: {}, values: Array(150_000).fill(0) }])],
   ])('that %s pages, although only warnings were read', (_, json) => {
     const world = monitored();
