@@ -10,6 +10,7 @@ import {
   MAX_HANDOVERS,
   MAX_IN_ROTATION,
   MAX_OVERRIDES,
+  MAX_PAST_HANDOVERS,
   MAX_SHIFT_DAYS,
   MAX_USER_GROUPS,
   OVERRIDES_PER_HOUR,
@@ -25,8 +26,8 @@ export type Timing = ValuesOf<typeof TIMING>;
 export const HANDOVER_PLAN = { ...TIMING, handovers: listOf(count, MAX_HANDOVERS) };
 export type HandoverPlan = ValuesOf<typeof HANDOVER_PLAN>;
 
-/** `id` is unique among all overrides, and `by` is who has made it. */
-const Override = record({ id: count, person: count, from: count, to: count, by: count });
+/** `id` is unique among all overrides, and `by` is who has made it. One that `isImmediate` began when it was made. */
+const Override = record({ id: count, person: count, from: count, to: count, by: count, isImmediate: optional(flag) });
 export type Override = Of<typeof Override>;
 
 /** The most people whom one schedule can name: its rotation, the holder of the present shift, and those who cover. */
@@ -44,6 +45,10 @@ const Schedule = record({
   ...HANDOVER_PLAN,
   /** The oldest first. */
   overrides: listOf(Override, MAX_OVERRIDES),
+  /** The latest handovers since the schedule was set, each with the `holder` and `since` before it. The oldest comes first. */
+  pastHandovers: listOf(record({ at: count, holder: count, since: count }), MAX_PAST_HANDOVERS),
+  /** The overrides that have ended last. They apply again if it turns out that the clocks were ahead. */
+  pastOverrides: listOf(Override, MAX_OVERRIDES),
   /** Each person's next shift, if it begins within a day. They have been told of it. */
   notified: listOf(record({ person: count, from: count }), MAX_PEOPLE),
   /** The people of whom the admins know that they are skipped. */

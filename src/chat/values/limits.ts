@@ -75,6 +75,8 @@ export const MAX_IN_ROTATION = 32;
 export const MAX_SHIFT_DAYS = 90;
 /** How many coming handovers a schedule can hold, and how many days ahead a rotation or an override may begin. */
 export const MAX_HANDOVERS = 256;
+/** How many past handovers a schedule keeps, so that it can undo them if the clocks were ahead. */
+export const MAX_PAST_HANDOVERS = 64;
 export const MAX_DAYS_AHEAD = 366;
 /** How many overrides a schedule can hold, and how many of them one person who is no manager may make. */
 export const MAX_OVERRIDES = 128;

@@ -3,6 +3,9 @@
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
 
+/** What has happened at most this much too early is not undone. */
+const TOLERANCE_MS = 600_000;
+
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 /** Returns what the clocks of a zone show at an instant. The model counts a local time in milliseconds, as if it were in UTC. */
@@ -33,6 +36,7 @@ interface Cover {
   readonly by: string;
   readonly from: number;
   readonly to: number;
+  readonly isImmediate: boolean;
 }
 
 export class ScheduleModel {
@@ -47,7 +51,11 @@ export class ScheduleModel {
   /** The instants that the servers have chosen for the coming handovers. */
   instants: readonly number[] = [];
   covers: readonly Cover[] = [];
+  /** The handovers since the schedule was set, each with the holder before it, and the covers that have ended. */
+  passed: readonly { readonly at: number; readonly holder: string }[] = [];
+  ended: readonly Cover[] = [];
   unavailable: ReadonlySet<string> = new Set();
+  private readonly removed = new Set<string>();
   now = 0;
 
   private isAvailable(nick: string): boolean {
@@ -65,14 +73,32 @@ export class ScheduleModel {
     return [...new Set(all)].filter((at) => at > this.now).sort((a, b) => a - b);
   }
 
-  /** Sets the clock. What has begun or ended stays so if the clock is set back. */
+  /** Undoes what has happened after this instant. */
+  private undoAfter(limit: number): void {
+    const open = this.ended.filter(({ from, to, isImmediate }) => to > limit && (from <= limit || !isImmediate));
+    this.covers = [...this.covers, ...open].sort((a, b) => a.id - b.id);
+    this.ended = this.ended.filter(({ to }) => to <= limit);
+    for (const { at, holder } of this.passed.filter((one) => one.at > limit).reverse()) {
+      const available = this.order.filter((nick) => this.isAvailable(nick));
+      const turns = available.length > 0 ? available : this.order;
+      this.continueAfter(turns.at(-2) ?? (turns[0] as string));
+      Object.assign(this, { holder, instants: [at], local: this.local - this.days * DAY_MS });
+    }
+    this.passed = this.passed.filter(({ at }) => at <= limit);
+    for (const nick of this.removed) this.remove(nick);
+  }
+
   setTime(time: number): void {
+    if (time < this.now) this.undoAfter(time + TOLERANCE_MS);
+    const goesOn = ({ from, isImmediate }: Cover) => isImmediate || from <= Math.min(this.now, time + TOLERANCE_MS);
+    this.ended = [...this.ended, ...this.covers.filter(({ to }) => to <= time)];
     this.covers = this.covers.flatMap((one) =>
-      one.to <= time ? [] : { ...one, from: one.from <= this.now ? Math.min(one.from, time) : one.from },
+      one.to <= time ? [] : { ...one, from: goesOn(one) ? Math.min(one.from, time) : one.from },
     );
     this.now = time;
     while ((this.instants[0] ?? Number.POSITIVE_INFINITY) <= time) {
       const [passed = 0, ...later] = this.instants;
+      this.passed = [...this.passed, { at: passed, holder: this.holder }];
       this.holder = this.order.find((nick) => this.isAvailable(nick)) ?? (this.order[0] as string);
       this.continueAfter(this.holder);
       this.local += this.days * DAY_MS;
@@ -96,6 +122,7 @@ export class ScheduleModel {
 
   remove(gone: string): void {
     const before = this.onCall;
+    this.removed.add(gone);
     this.order = this.order.filter((nick) => nick !== gone);
     this.covers = this.covers.filter(({ nick }) => nick !== gone);
     if (this.order.length === 0) this.end(before === gone ? '' : before);
@@ -104,7 +131,7 @@ export class ScheduleModel {
   }
 
   end(member = this.onCall): void {
-    Object.assign(this, { holder: member, order: [], instants: [], covers: [] });
+    Object.assign(this, { holder: member, order: [], instants: [], covers: [], passed: [], ended: [] });
   }
 
   /** Lists who is on call now, and who takes over when up to `until`, if nothing but the time changes. */

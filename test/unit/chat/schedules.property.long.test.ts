@@ -10,7 +10,7 @@ import { Schedules } from '../../../src/chat/state/schedules';
 import { isSweepDue } from '../../../src/chat/sweep';
 import { keyFor } from '../../support/people';
 import { type Pick, pickFrom } from './choices';
-import { CAROL, DAVE, GATEWAY, OUTSIDER, post } from './on-call';
+import { CAROL, DAVE, GATEWAY, nicksOf, OUTSIDER, post } from './on-call';
 import { runQuery } from './queries';
 import { DAY_MS, HOUR_MS, instantAt, localAt, ScheduleModel } from './schedule-model';
 import { onCall, unscheduled } from './scheduled';
@@ -224,7 +224,7 @@ function setSchedule(run: Run, pick: Pick): void {
   const length = Math.ceil(120 / days) + 1;
   const instants = Array.from({ length }, (_, at) => instantAt(local + at * days * DAY_MS, timeZone) + errorMs);
   const isSameOrder = model.order.join() === nicks.join();
-  Object.assign(model, { order: nicks, holder, local, days, timeZone, instants });
+  Object.assign(model, { order: nicks, holder, local, days, timeZone, instants, passed: [] });
   if (!hasTiming && !isSameOrder) model.continueAfter(holder);
 }
 
@@ -255,7 +255,10 @@ function addOverride(run: Run, pick: Pick): void {
   if (to - from > 2 * marginMs)
     expect(told).toEqual(expect.arrayContaining([...run.readers(during(from + marginMs, to - marginMs))]));
   const informed = [nick, ...during(from, to)];
-  model.covers = [...model.covers, { id: run.row?.overrides.at(-1)?.id ?? 0, nick, by, from, to }];
+  model.covers = [
+    ...model.covers,
+    { id: run.row?.overrides.at(-1)?.id ?? 0, nick, by, from, to, isImmediate: from === model.now },
+  ];
   run.check(informed);
 }
 
@@ -337,8 +340,10 @@ function setClocksWrong(run: Run, pick: Pick): void {
     if (extension && time === wrong && pick([true, false])) world.apply({ type: 'extend-schedule', ...extension });
     expect(run.people).toContain(onCall(world));
   }
-  // An override is deleted when the clocks pass its end.
-  model.covers = model.covers.filter(({ to }) => to > wrong);
+  // Clocks that are far wrong change what the schedule remembers of its past.
+  const { pastHandovers = [], pastOverrides = [] } = run.row ?? {};
+  model.passed = pastHandovers.map(({ at, holder }) => ({ at, holder: nicksOf(world, [holder]) }));
+  model.ended = model.ended.filter((cover) => pastOverrides.some((one) => one.id === cover.id));
   const instants = run.row?.handovers ?? [];
   expect(Math.abs((instants[0] ?? 0) - instantAt(model.local, model.timeZone))).toBeLessThanOrEqual(ESTIMATE_MS);
   model.instants = instants;

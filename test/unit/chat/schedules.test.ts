@@ -276,9 +276,24 @@ describe('handovers', () => {
   test('one that has happened is not undone if the clocks are set back a little', () => {
     const world = scheduled();
     goTo(world, MONDAY);
-    expect(goTo(world, '2027-01-11T07:00Z').events).toEqual([]);
+    expect(goTo(world, '2027-01-11T07:55Z').events).toEqual([]);
     expect(goTo(world, MONDAY).events).toEqual([]);
   });
+
+  test.each([MONDAY, '2027-02-01T12:00Z', '2028-01-11T07:00Z'])(
+    'those that a clock has caused by showing %s are undone when it is corrected, and happen at their time',
+    (wrong) => {
+      const world = scheduled({ present: 'alice' });
+      goTo(world, '2027-01-11T07:00Z');
+      const expected = shifts(world, 15);
+      goTo(world, wrong);
+      const done = goTo(world, '2027-01-11T07:00Z');
+      expect([onCall(world), shifts(world, 15)]).toEqual(['alice', expected]);
+      expect(noticesTo(ALICE, done).join()).toContain('You are on call in @oncall now, until 2027-01-11 09:00');
+      goTo(world, MONDAY);
+      expect(onCall(world)).toBe('carol');
+    },
+  );
 
   test('a clock that was a year ahead does not leave one person on call for that year', () => {
     const world = scheduled();
@@ -317,8 +332,8 @@ describe('handovers', () => {
     'a clock that has passed only an override moves no handover of a rotation from %s when it is corrected',
     (start) => {
       const world = scheduled({ start, present: 'alice' });
-      const expected = shifts(world);
       post(world, DAVE, cover({ from: '2027-01-07T00:00Z', to: '2027-01-08T00:00Z' }));
+      const expected = shifts(world);
       goTo(world, '2027-01-09T00:00Z');
       expect([goTo(world, NOW).events.filter(({ kind }) => kind === 'notice'), shifts(world)]).toEqual([[], expected]);
     },
@@ -504,6 +519,34 @@ describe('overrides', () => {
     const world = scheduled({ nicks: ['bob'] });
     post(world, ALICE, cover({ nick: 'carol', from: MONDAY }));
     expect(noticesTo(CAROL, world.does(ALICE, command))).toEqual([expect.stringContaining('overrides')]);
+  });
+
+  test.each(['2027-01-04T20:00Z', '2027-01-05T09:00Z', '2037-01-04T12:00Z'])(
+    'those that a clock has begun or ended by showing %s are as before when it is corrected',
+    (wrong) => {
+      const world = scheduled();
+      post(world, DAVE, cover({ to: '2027-01-04T18:00Z' }));
+      post(world, CAROL, cover({ from: '2027-01-04T17:00Z', to: '2027-01-05T08:00Z' }));
+      const expected = [shifts(world), rowFor(world)?.overrides];
+      goTo(world, wrong);
+      goTo(world, NOW);
+      expect([onCall(world), shifts(world), rowFor(world)?.overrides]).toEqual(['dave', ...expected]);
+    },
+  );
+
+  test('a corrected clock brings back none that was cancelled, whose person has left, or that was served by the wrong clock', () => {
+    const world = scheduled();
+    post(world, DAVE, cover({ to: '2027-01-04T18:00Z' }));
+    post(world, DAVE, cancel(world));
+    post(world, CAROL, cover({ to: '2027-01-04T18:00Z' }));
+    goTo(world, '2027-01-04T20:00Z');
+    post(world, DAVE, cover({ to: '2027-01-04T21:00Z' }));
+    goTo(world, '2027-01-04T22:00Z');
+    remove(world, 'carol');
+    for (const time of [NOW, '2027-01-04T20:30Z']) {
+      goTo(world, time);
+      expect([onCall(world), rowFor(world)?.overrides]).toEqual(['bob', []]);
+    }
   });
 
   test('the admins are told once if wrong clocks may have ended one', () => {

@@ -26,7 +26,7 @@ import { roomLabel } from '../../values/names';
 import { canBePagedIn, obstacleFor } from './coverage';
 import { keptHandovers, timingAfter } from './handover-times';
 import { openAlertsOf } from './open-alerts';
-import { advance, availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
+import { advance, availabilityIn, rewind, type Shift, shiftsOf, takeovers } from './shifts';
 
 /** How long before a shift its person is told of it. */
 const NOTICE_MS = DAY_MS;
@@ -61,7 +61,7 @@ function withoutRemoved(state: ChatState, schedule: Schedule): Schedule | undefi
 /** Returns a schedule as it should be at `time`, and who is then on call. */
 export function presentStateOf(state: ChatState, stored: Schedule, time: number) {
   const isAvailable = availabilityIn(state);
-  const remaining = withoutRemoved(state, stored);
+  const remaining = withoutRemoved(state, rewind(stored, time, isAvailable));
   if (!remaining) return undefined;
   const advanced = advance(remaining, time, isAvailable);
   const shifts = shiftsOf(advanced, isAvailable, time + NOTICE_MS + 1);
@@ -161,7 +161,7 @@ function reportToAdmins(application: Application, group: UserGroup, before: Sche
   if (!after) lines.push(`Nobody is left in its rotation, so ${of} has ended. Set a new one with /schedule.`);
   if (before.wasSetBack)
     lines.push(
-      `The servers' clocks were ahead. Check ${of} with /oncall: a shift may have begun early, or an override be gone.`,
+      `The servers' clocks were ahead. What they have caused in ${of} is undone. If somebody has changed it meanwhile, check it with /oncall.`,
     );
   if (lines.length > 0) tellAdmins(application, lines.join('\n'));
 }

@@ -124,9 +124,10 @@ export function proposedSchedule(
   // A changed list without a new start continues after the present person, who could otherwise get two shifts in a row.
   const beginsWithNext = fields.start !== undefined || listed.join() === before?.people.join();
   const people = beginsWithNext ? listed : rotated(listed, listed.indexOf(holder) + 1);
-  const { overrides = [], notified = [], skipped = [] } = before ?? {};
+  const { overrides = [], pastOverrides = [], notified = [], skipped = [] } = before ?? {};
   const since = before && regularPerson(before, isAvailable) === holder ? before.since : time;
-  const schedule = { group: group.number, people, holder, since, ...plan, overrides, notified, skipped, dueAt: 0 };
+  const kept = { overrides, pastOverrides, notified, skipped };
+  const schedule = { group: group.number, people, holder, since, ...plan, ...kept, pastHandovers: [], dueAt: 0 };
   const known = before ? peopleIn(before) : group.members;
   const added = peopleIn(schedule).filter((one) => !known.includes(one));
   return refusePlan(plan, time) ?? refuseOnCall(state, group.number, added) ?? { group, schedule };

@@ -33,7 +33,7 @@ import { applySchedule, applySchedules, costOf, formatTimeIn, outOfDateSchedules
 import { alertRooms, openAlerts } from './open-alerts';
 import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
 import { onCall, preview, shiftList } from './shift-queries';
-import { availabilityIn, shiftsOf } from './shifts';
+import { availabilityIn, shiftsOf, TOLERANCE_MS } from './shifts';
 import { findMembers, formatNames } from './user-groups';
 
 const SINCE = { since: VERSION_0_6 };
@@ -198,15 +198,15 @@ const addOverride = command(
     if ('code' in span) return span;
     const refusal = countOverride(request, group);
     if (refusal) return refusal;
-    const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number };
+    const isImmediate = span.from === application.time;
+    const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number, isImmediate };
     const covered = coveredBy(state, schedule, override);
     const when = `in @${group.name} ${formatOverride(schedule, override, application.time)}`;
     for (const one of covered)
       tellScheduled(application, group, one, (nameOf) => `${nameOf(person.number)} covers for you ${when}.`);
-    const isLater = span.from > application.time;
     const tellCover = (nameOf: (person: number) => string) =>
       covered.length > 0 ? `You cover for ${covered.map(nameOf).join(' and ')} ${when}.` : `You are on call ${when}.`;
-    tellScheduled(application, group, person.number, tellCover, { warns: isLater });
+    tellScheduled(application, group, person.number, tellCover, { warns: !isImmediate });
     // These notices say everything that those of the day before would.
     change(request, { ...schedule, overrides: [...schedule.overrides, override] }, [...covered, person.number]);
     application.audit(author, `put ${person.nick} on call ${when}`);
@@ -264,7 +264,7 @@ export const schedules = feature({
     clockSetBack(state, ms) {
       const table = state.table(Schedules);
       for (const one of table.rows())
-        if (one.since > state.time - ms + HOUR_MS) table.put({ ...one, wasSetBack: true });
+        if (one.since > state.time - ms + TOLERANCE_MS) table.put({ ...one, wasSetBack: true });
     },
   },
   access: { guests: ['add-override', 'cancel-override', 'on-call', 'shifts', 'open-alerts', 'alert-rooms'] },

@@ -7,8 +7,11 @@ import { countScan } from '../../../lib/steps';
 import { isLockedOut } from '../../rules/visibility';
 import type { Override, Schedule } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
-import { DAY_MS } from '../../values/limits';
+import { DAY_MS, MAX_OVERRIDES, MAX_PAST_HANDOVERS, MINUTE_MS } from '../../values/limits';
 import { addDays } from '../../values/local-times';
+
+/** If the clocks are set back, what has happened at most this much too early is not undone, because it would soon happen again. */
+export const TOLERANCE_MS = 10 * MINUTE_MS;
 
 /** `override` is the ID of the override that causes the shift. */
 export interface Shift {
@@ -50,8 +53,8 @@ export function regularPerson({ holder, people }: Schedule, isAvailable: Availab
 /**
  * Counts the handovers that have passed at `time`, and returns the last of them and those that remain. Where the schedule has no
  * instants, it counts whole days, which is wrong by an hour at most. That happens after an outage of months, and when a clock
- * that was far ahead is corrected. The handovers that this clock has caused are undone, or one person would stay on call until
- * that time comes again.
+ * was further ahead than `rewind` can undo. The handovers that this clock has caused are then undone here, or one person would
+ * stay on call until that time comes again.
  */
 function handoversAt({ handovers, days, since }: Schedule, time: number) {
   const shiftMs = days * DAY_MS;
@@ -68,22 +71,65 @@ function handoversAt({ handovers, days, since }: Schedule, time: number) {
   return { turns, last: handovers[turns - 1] ?? 0, remaining: handovers.slice(turns) };
 }
 
+/** Returns a schedule's record of past handovers after this many more. */
+function pastHandoversAfter(schedule: Schedule, turns: number, isAvailable: Availability): Schedule['pastHandovers'] {
+  const { handovers, days, people, holder, since } = schedule;
+  const instantOf = (turn: number) =>
+    handovers[turn] ?? (handovers.at(-1) as number) + (turn + 1 - handovers.length) * days * DAY_MS;
+  const length = Math.min(turns, MAX_PAST_HANDOVERS);
+  const added = Array.from({ length }, (_, at) => turns - length + at).map((turn) => ({
+    at: instantOf(turn),
+    holder: turn === 0 ? holder : afterTurns(people, turn, isAvailable).holder,
+    since: turn === 0 ? since : instantOf(turn - 1),
+  }));
+  return turns < 0 ? [] : [...schedule.pastHandovers, ...added].slice(-MAX_PAST_HANDOVERS);
+}
+
+/** Undoes the handovers that lie ahead of `time`, if the schedule has a record of them all. The leader then plans the instants anew. */
+function undoHandovers(schedule: Schedule, time: number, isAvailable: Availability): Schedule {
+  const pastHandovers = schedule.pastHandovers.filter(({ at }) => at <= time + TOLERANCE_MS);
+  const first = schedule.pastHandovers[pastHandovers.length];
+  const turns = schedule.pastHandovers.length - pastHandovers.length;
+  if (!first || turns === MAX_PAST_HANDOVERS) return { ...schedule, pastHandovers };
+  const { people } = afterTurns(schedule.people, -turns, isAvailable);
+  const start = addDays(schedule.start, -turns * schedule.days);
+  return { ...schedule, people, holder: first.holder, since: first.since, start, handovers: [first.at], pastHandovers };
+}
+
+/** Undoes the handovers, and the starts and ends of overrides, that clocks which were ahead have caused. */
+export function rewind(schedule: Schedule, time: number, isAvailable: Availability): Schedule {
+  const hasEnded = ({ to }: Override) => to <= time + TOLERANCE_MS;
+  // An immediate override that was made by the wrong clocks has been served, and does not come again.
+  const open = schedule.pastOverrides.filter(
+    (one) => !hasEnded(one) && !(one.isImmediate && one.from > time + TOLERANCE_MS),
+  );
+  const overrides = [...schedule.overrides, ...open].sort((a, b) => a.id - b.id).slice(0, MAX_OVERRIDES);
+  // An immediate override was meant to apply at once, so it goes on unless that would lengthen it by more than a day.
+  const goesOn = ({ from, isImmediate }: Override) =>
+    time < from && from <= Math.min(schedule.since, time + (isImmediate ? DAY_MS : TOLERANCE_MS));
+  return {
+    ...undoHandovers(schedule, time, isAvailable),
+    overrides: overrides.map((one) => (goesOn(one) ? { ...one, from: time } : one)),
+    pastOverrides: schedule.pastOverrides.filter(hasEnded),
+  };
+}
+
 /** Returns a schedule without the handovers and overrides that have passed at `time`. */
 export function advance(schedule: Schedule, time: number, isAvailable: Availability): Schedule {
   const { since, start, days } = schedule;
   const { turns, last, remaining } = handoversAt(schedule, time);
   const limits = schedule.overrides.flatMap(({ from, to }) => [from, to]).filter((at) => at <= time);
-  // Like a handover, the start of an override is not undone if the clocks are set back a little.
-  const hasBegun = ({ from }: Override) => time < from && from <= since && since <= time + DAY_MS;
   return {
     ...schedule,
     ...(turns !== 0 && afterTurns(schedule.people, turns, isAvailable)),
     since: Math.min(time, Math.max(since, last, ...limits)),
     start: addDays(start, days * turns),
     handovers: remaining,
-    overrides: schedule.overrides
-      .filter(({ to }) => to > time)
-      .map((one) => (hasBegun(one) ? { ...one, from: time } : one)),
+    overrides: schedule.overrides.filter(({ to }) => to > time),
+    pastHandovers: pastHandoversAfter(schedule, turns, isAvailable),
+    pastOverrides: [...schedule.pastOverrides, ...schedule.overrides.filter(({ to }) => to <= time)].slice(
+      -MAX_OVERRIDES,
+    ),
   };
 }
 

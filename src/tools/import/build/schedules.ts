@@ -34,7 +34,7 @@ export function addSchedule(
     ...plan,
     overrides,
   };
-  let schedule: Schedule = { ...rotation, notified: [], skipped: [], dueAt: 0 };
+  let schedule: Schedule = { ...rotation, pastHandovers: [], pastOverrides: [], notified: [], skipped: [], dueAt: 0 };
   for (;;) {
     const now = presentStateOf(state, schedule, state.time);
     if (!now) return;
