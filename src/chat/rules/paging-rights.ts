@@ -55,6 +55,21 @@ export function refuseAlertsIn(state: ChatState, room: Room, actor: Actor): Refu
   return isOpen && trustedGroupOf(state, number) ? undefined : refuseInRoom(state, room, actor);
 }
 
+/**
+ * Refuses to trust a webhook in a room in which neither it nor the sender may post. A trusted webhook's alerts are exempt from
+ * that rule (`refuseAlertsIn`), so a manager could otherwise use them to get around it.
+ */
+export function refuseTrust(
+  state: ChatState,
+  actor: Actor,
+  webhook: Person,
+  rooms: readonly Room[],
+): Refusal | undefined {
+  const isClosed = (room: Room) => [actor, asPerson(webhook.key)].every((one) => refuseInRoom(state, room, one));
+  const closed = rooms.find((room) => !room.options.includes('archived') && isClosed(room));
+  return closed && refuse('may-not-page-in-room', webhook.nick, closed.name);
+}
+
 /** Refuses somebody who may not change how a trusted webhook pages. Its owner alone may not. */
 export function refuseChange(state: ChatState, actor: Actor, webhook: Person): Refusal | undefined {
   const group = trustedGroupOf(state, webhook.number);
@@ -63,9 +78,11 @@ export function refuseChange(state: ChatState, actor: Actor, webhook: Person): R
 
 /** Gives a budget of its own to a webhook whose owner may make it page its group. @returns whether it is trusted now */
 export function trustIfOwnerMay(state: ChatState, author: number): boolean {
-  const { key, inviter } = state.personNumbered(author) as Person;
+  const webhook = state.personNumbered(author) as Person;
+  const [key, owner] = [webhook.key, asPerson(webhook.inviter)];
   const group = groupNumbered(state, state.table(AlertGroups).of(String(author)).group) as UserGroup;
-  if (mayManageGroup(state, asPerson(inviter), group)) state.table(OwnBudgets).put({ key });
+  if (mayManageGroup(state, owner, group) && !refuseTrust(state, owner, webhook, pagingRoomsOf(state, author)))
+    state.table(OwnBudgets).put({ key });
   return state.table(OwnBudgets).has(key);
 }
 
@@ -148,7 +165,12 @@ export function refuseRoute(state: ChatState, author: number, rooms: readonly Ro
 /** Refuses to add a trusted bot to a room, unless the sender could also have made it page there. */
 export function refuseNewRoom(state: ChatState, actor: Actor, bot: Person, room: Room): Refusal | undefined {
   const group = trustedGroupOf(state, bot.number);
-  return group && (refuseChange(state, actor, bot) ?? refuseRoute(state, bot.number, [room], group));
+  return (
+    group &&
+    (refuseChange(state, actor, bot) ??
+      refuseTrust(state, actor, bot, [room]) ??
+      refuseRoute(state, bot.number, [room], group))
+  );
 }
 
 /** Refuses a change that adds these people to those who are paged with or after a group, if it puts an outsider on call. */

@@ -284,6 +284,8 @@ export const REFUSAL_TEXTS = {
       `${nick} ${isHeld ? 'holds' : 'waits for'} ${lock}; only they or an admin can unlock it`,
     'only-admins': (action: Action) => `only admins may ${ACTIONS[action]}`,
     'only-group-managers': (name: string) => `only admins and its managers may change @${name}; ask an admin`,
+    'may-not-page-in-room': (nick: string, room: string) =>
+      `${nick} may not post in #${room}, and neither may you; ask an admin to let it page there`,
     'only-managers-page': (name: string) =>
       `only admins and the managers of @${name} may change what pages that group; ask an admin`,
     'guest-not-paged': () => 'a guest may respond only to what has paged them; ask a member',

@@ -7,7 +7,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { alert, HOOK, pass, START_MS } from '../chat/monitor';
 import { CAROL, DAVE } from '../chat/on-call';
 import { ALICE, BOB, code, id, type World } from '../chat/world';
-import { answerTo, fire, must, noticesTo, pages, roomOption, staffed } from './staffed';
+import { answerTo, fire, must, noticesTo, pages, roomOption, route, staffed } from './staffed';
 
 const DATABASE = { key: 'db', severity: 'critical' } as const;
 
@@ -269,4 +269,38 @@ test("a trusted webhook's alerts still page in an announcements room after its o
   );
   must(world, ALICE, { type: 'set-bot-budget', nick: 'monitor', own: false });
   expect(answerTo(world, HOOK, { ...alert(DATABASE), room: '' })).toMatch(/only moderators/);
+});
+
+describe("a group's manager who may not post in a room", () => {
+  /** Carol manages @oncall. She owns the webhook `own` in #news, and the bot `helper`, which is in no room. Dave moderates #news. */
+  function managed(): World {
+    const world = staffed();
+    must(world, ALICE, { type: 'set-group-managers', group: 'oncall', nicks: ['carol'] });
+    for (const session of [DAVE, CAROL]) must(world, session, { type: 'join', room: 'news' });
+    must(world, CAROL, { type: 'add-webhook', nick: 'own', room: 'news', renew: false, code: code('own') });
+    must(world, CAROL, { type: 'add-bot', nick: 'helper', room: '', renew: false, code: code('helper') });
+    return world;
+  }
+
+  test('cannot make a webhook page in an announcements room, but an admin can', () => {
+    const world = managed();
+    must(world, DAVE, roomOption('announcements', 'news'));
+    expect(answerTo(world, CAROL, route('oncall', 'own'))).toMatch(/own may not post in #news/);
+    must(world, ALICE, route('oncall', 'own'));
+  });
+
+  test('cannot add a paging bot to an announcements room', () => {
+    const world = managed();
+    must(world, DAVE, roomOption('announcements', 'news'));
+    must(world, CAROL, route('oncall', 'helper'));
+    expect(answerTo(world, CAROL, { type: 'add-to-room', room: 'news', nick: 'helper' })).toMatch(/may not post/);
+  });
+
+  test('can still change the group and the threshold of a webhook that already pages there', () => {
+    const world = managed();
+    must(world, DAVE, roomOption('announcements'), { type: 'set-moderator', room: 'ops', who: 'bob', on: true });
+    must(world, BOB, { type: 'set-moderator', room: 'ops', who: 'dave', on: false });
+    must(world, CAROL, { type: 'set-alert-group', nick: 'monitor', group: 'oncall', severity: 'warning' });
+    expect(pages(world, fire(world, { key: 'disk', severity: 'warning' }))).toEqual(['bob']);
+  });
 });

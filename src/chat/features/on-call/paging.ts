@@ -14,6 +14,7 @@ import {
   pagingRoomsOf,
   refuseChange,
   refuseRoute,
+  refuseTrust,
   senderName,
   storeAlertGroup,
   tellOnCall,
@@ -215,9 +216,12 @@ export function setAlertGroup(
   const before = alertGroupOf(state, webhook.number);
   const mayReplace = mayManageBot(state, actor, webhook) || !before || mayManageGroup(state, actor, before);
   const refusal = mayReplace ? refuseChange(state, actor, webhook) : refuse('only-managers-page', before.name);
-  const group = refusal ?? findGroupToPage(request, webhook.number, pagingRoomsOf(state, webhook.number), name);
+  const rooms = pagingRoomsOf(state, webhook.number);
+  const group = refusal ?? findGroupToPage(request, webhook.number, rooms, name);
   if (group && 'code' in group) return group;
   if (!group && !before) return undefined;
+  const distrust = group && !trustedGroupOf(state, webhook.number) && refuseTrust(state, actor, webhook, rooms);
+  if (distrust) return distrust;
   if (group) state.table(OwnBudgets).put({ key: webhook.key });
   // Only an admin may leave a budget with a webhook that pages nobody.
   else if (!state.actsAsAdmin(actor)) state.table(OwnBudgets).delete(webhook.key);
