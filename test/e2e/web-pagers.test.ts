@@ -28,8 +28,8 @@ async function linkOf(events: readonly NtfyEvent[], title: RegExp): Promise<stri
 }
 
 /** A script that presses the Acknowledge button of a pushed page. It opens no tab, so only the page's link can acknowledge. */
-const pressAcknowledge = (pageToken: string) => `registration
-  .showNotification('Urgent', { data: { tag: 'page', pageToken: '${pageToken}' } })
+const pressAcknowledge = (pagePath: string) => `registration
+  .showNotification('Urgent', { data: { tag: 'page', pagePath: '${pagePath}' } })
   .then(() => registration.getNotifications())
   .then(([notification]) => {
     clients.openWindow = NotificationEvent.prototype.waitUntil = () => {};
@@ -87,7 +87,7 @@ testPage(
     await context.grantPermissions(['notifications']);
     await ann.close();
     await say(eve, '/urgent @ann the disk is full');
-    await worker.evaluate(pressAcknowledge((await linkOf(pages, /the disk is full/)).split('/').at(-1) as string));
+    await worker.evaluate(pressAcknowledge((await linkOf(pages, /the disk is full/)).split('/').slice(-2).join('/')));
     await sees(eve, /acknowledged by ann/);
 
     const script = cluster.client('tom', await invite('tom'));

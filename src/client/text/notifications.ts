@@ -28,8 +28,8 @@ export interface Note {
   readonly isUrgent?: true;
   /** For the page of an alert: the revision that its Acknowledge button names. */
   readonly revision?: number | undefined;
-  /** For a page that is pushed: the token of the link that acknowledges it without a session (ADR 102). */
-  readonly pageToken?: string | undefined;
+  /** For a page that is pushed: the link that acknowledges it without a session (ADR 102), relative to the web app's URL. */
+  readonly pagePath?: string | undefined;
 }
 
 /** The push payload for the service worker: a notification to show, or the tags of notifications to close. */

@@ -114,15 +114,15 @@ async function closeNothingNew(): Promise<void> {
  * no session, but a notification from a tab or from a gateway of 0.5.0 has none.
  */
 export async function onClick(notification: Notification, action: string): Promise<void> {
-  const token = action === ACKNOWLEDGE && (notification.data as Note).pageToken;
-  await Promise.allSettled([token && acknowledgeByLink(token), openMessage(notification, action)]);
+  const path = action === ACKNOWLEDGE && (notification.data as Note).pagePath;
+  await Promise.allSettled([path && acknowledgeByLink(path), openMessage(notification, action)]);
 }
 
 /** Posts a page's link to one host after another, until one has taken it. Any gateway can open the link. */
-async function acknowledgeByLink(token: string): Promise<void> {
+async function acknowledgeByLink(path: string): Promise<void> {
   for (const host of ['', ...((await loadHosts())?.gateways ?? [])]) {
     const signal = AbortSignal.timeout(ACKNOWLEDGE_TIMEOUT_MS);
-    const response = await fetch(`${host}ack/${token}`, { method: 'POST', signal }).catch(() => Response.error());
+    const response = await fetch(host + path, { method: 'POST', signal }).catch(() => Response.error());
     if (response.ok) return;
   }
 }

@@ -142,7 +142,7 @@ test('the service worker tells an open tab to send a stored acknowledgement', as
 });
 
 test('the Acknowledge button of a pushed page posts its link to one host after another until one takes it, and a tap posts nothing', async () => {
-  await onPush({ ...step(1), pageToken: 'TOKEN' });
+  await onPush({ ...step(1), pagePath: 'ack-2/TOKEN' });
   const shown = onScreen.get('7-1');
   const posted = jest
     .spyOn(globalThis, 'fetch')
@@ -152,14 +152,14 @@ test('the Acknowledge button of a pushed page posts its link to one host after a
   await onClick(shown, '');
   await onClick(shown, 'acknowledge');
   expect(posted.mock.calls.map(([url, options]) => `${options?.method} ${url}`)).toEqual([
-    'POST ack/TOKEN',
-    'POST https://a.example/chat/ack/TOKEN',
-    'POST https://b.example/chat/ack/TOKEN',
+    'POST ack-2/TOKEN',
+    'POST https://a.example/chat/ack-2/TOKEN',
+    'POST https://b.example/chat/ack-2/TOKEN',
   ]);
 });
 
 test('if no host takes the link of a pushed page, a tab still sends the acknowledgement', async () => {
-  await onPush({ ...step(1), pageToken: 'TOKEN' });
+  await onPush({ ...step(1), pagePath: 'ack-2/TOKEN' });
   jest.spyOn(globalThis, 'fetch').mockRejectedValue(new Error('the host is down'));
   await onClick(onScreen.get('7-1'), 'acknowledge');
   expect([openWindow.mock.calls.length, await acknowledged()]).toEqual([1, [{ room: 'ops', index: 3 }]]);

@@ -195,9 +195,10 @@ describe('the push payload', () => {
     expect(said({ ...PUSH, ended: [ended('a', 1, 'read'), ended('a', 2, 'quietly')] })).toEqual({ close: ['1-1'] });
   });
 
-  test('of a page says why this person gets it, and has the token of its link', () => {
-    const { payload } = webMessage({ ...messageIn('ops', 'disk full'), page: PAGE, reason: 'You are in @oncall.' });
-    expect(JSON.parse(payload)).toMatchObject({ body: 'disk full\nYou are in @oncall.', pageToken: 'SECRET' });
+  test('of a page says why this person gets it, and has the path of its link, which names the host that has sent it', () => {
+    const page = { ...PAGE, acknowledgeUrl: 'https://chat.example.org/chat/ack-2/SECRET' };
+    const { payload } = webMessage({ ...messageIn('ops', 'disk full'), page, reason: 'You are in @oncall.' });
+    expect(JSON.parse(payload)).toMatchObject({ body: 'disk full\nYou are in @oncall.', pagePath: 'ack-2/SECRET' });
   });
 
   test('for Safari closes a notification only if its message was deleted', () => {
@@ -211,7 +212,7 @@ describe('the push payload', () => {
       for (const length of [8, 27, 128]) {
         const nick = '語'.repeat(length);
         const push = { ...messageIn(`@${Array(7).fill(nick)}`, letter.repeat(1000), nick), nick };
-        const page = { ...PAGE, acknowledgeUrl: `https://chat.example.org/ack/${'t'.repeat(128)}` };
+        const page = { ...PAGE, acknowledgeUrl: `https://chat.example.org/ack-99/${'t'.repeat(128)}` };
         const paged = { ...push, page, reason: `You are the fallback (@${nick}); nobody has answered for 15 minutes.` };
         for (const { payload } of [webMessage(paged), ircMessage(paged, 'gateway')])
           expect(Buffer.byteLength(payload)).toBeLessThanOrEqual(3993);
