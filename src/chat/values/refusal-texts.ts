@@ -142,6 +142,7 @@ export const REFUSAL_TEXTS = {
     'bad-quiet-hours': () => 'quiet hours need two different times, such as 22:00 and 07:00',
     'bad-reaction': () => 'a reaction cannot contain a tab or a line break',
     'bad-subscription': () => 'a push subscription needs an https address, and the keys p256dh and auth',
+    'abbreviated-time-zone': (name: string) => `${name} is not the name of a time zone; use one such as Europe/London`,
     'bad-time-zone': () => 'give a time zone, such as Europe/Paris',
     'empty-rotation': () => 'a rotation needs at least one person; name those who take turns',
     'twice-in-rotation': () => 'somebody is named twice in the rotation; name each person once',

@@ -3,6 +3,7 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { isPaused } from '../../../src/chat/features/settings/quiet-hours';
 import { DEFAULT_SETTINGS, MAX_KEYWORDS, ownSettings } from '../../../src/chat/features/settings/settings';
+import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { refusalOf } from '../../../src/client/session/sendable';
 import { keyFor } from '../../support/people';
 import { ServerHarness } from '../server/harness';
@@ -113,5 +114,24 @@ test("setting quiet hours in another time zone keeps the person's own time zone,
   expect(ownSettings(world.state, keyFor(BOB))).toMatchObject({
     timeZone: 'Europe/Paris',
     quietHours: { timeZone: 'UTC', resumedAt: world.state.time },
+  });
+});
+
+describe('an abbreviation that Node would take for some time zone', () => {
+  const answers = (world: World, timeZone: string) =>
+    [{ type: 'set-profile', who: '', timeZone } as const, quiet('22:00', '07:00', timeZone)].map(
+      (command) => world.does(BOB, command).outcomes[0]?.refusal?.message ?? 'ok',
+    );
+
+  test.each(['BST', 'ist', 'PST'])('such as %s is refused for the profile and for quiet hours', (timeZone) => {
+    expect(answers(World.withTwo(), timeZone)).toEqual(Array(2).fill(expect.stringContaining('Europe/London')));
+  });
+
+  test.each(['UTC', 'gmt', 'CET', 'EST', 'GB'])('differs from the zone %s, which is accepted', (timeZone) => {
+    expect(answers(World.withTwo(), timeZone)).toEqual(['ok', 'ok']);
+  });
+
+  test('is accepted by the rules of 0.5.0', () => {
+    expect(answers(World.withTwo(undefined, VERSION_0_5), 'BST')).toEqual(['ok', 'ok']);
   });
 });

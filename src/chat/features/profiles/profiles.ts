@@ -181,7 +181,7 @@ const setProfile = command(
     if ([name ?? '', realName ?? ''].map(cleanProfileText).some(isRefused)) return refuse('name-like-whole-room');
     const settings = state.table(Settings);
     if (timeZone !== undefined && timeZone !== settings.of(found.key).timeZone) {
-      const refusal = refuseTimeZone(timeZone, settings.of(found.key).quietHours !== undefined);
+      const refusal = refuseTimeZone(state, timeZone, settings.of(found.key).quietHours !== undefined);
       if (refusal) return refusal;
       settings.merge({ key: found.key, timeZone });
     }

@@ -24,6 +24,7 @@ import { isBot } from '../../state/people';
 import { conversationOf, maxRoomKeyUnits } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
+import { VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { KeywordIndex } from '../../values/keywords';
 import { MAX_PAUSE_MINUTES } from '../../values/limits';
@@ -181,11 +182,15 @@ const quietHours = command(
     if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to) return refuse('bad-quiet-hours');
     const own = request.state.table(Settings).of(request.person.key).timeZone || timeZone;
     const quietHours = { from, to, timeZone: timeZone === '' || timeZone === own ? undefined : timeZone };
-    return refuseTimeZone(timeZone || own, true) ?? save(request, { quietHours, timeZone: own });
+    return refuseTimeZone(request.state, timeZone || own, true) ?? save(request, { quietHours, timeZone: own });
   },
 ).publish('pause your notifications each day, such as from 22:00 to 07:00; without times, end that');
 
-export function refuseTimeZone(timeZone: string, hasQuietHours: boolean): Refusal | undefined {
+/** Matches three letters that are no zone of IANA's. Node accepts some of them, and takes `BST` for Bangladesh. */
+const ABBREVIATION = /^(?!UTC|UCT|GMT|[CEMW]ET|[EHM]ST|PRC|RO[CK])[a-z]{3}$/i;
+
+export function refuseTimeZone(state: ChatState, timeZone: string, hasQuietHours: boolean): Refusal | undefined {
+  if (state.isEnabled(VERSION_0_6) && ABBREVIATION.test(timeZone)) return refuse('abbreviated-time-zone', timeZone);
   if (timeZone === '' ? !hasQuietHours : /^[\w/+-]+$/.test(timeZone)) return undefined;
   return refuse(hasQuietHours ? 'time-zone-needed' : 'bad-time-zone');
 }
