@@ -155,8 +155,13 @@ export class Callers {
     if (nowMs < caller.reported.atMs + MINUTE_MS && seriousness <= caller.reported.seriousness) return;
     caller.reported = { atMs: nowMs, seriousness };
     const reason = clipped(message.replace(/[\p{C}\s]/gu, ' '), MAX_REFUSAL_UNITS);
-    this.log?.warn(`a request to the webhook ${caller.session.nick} was refused with the status ${status}`);
-    void caller.session.post({ type: 'request-refused', status, reason, isEmpty });
+    const { session } = caller;
+    // A token that is known to be valid can be refused before its session has opened, and has learnt the webhook's name.
+    void session.opened.then(({ type }) => {
+      if (type === 'welcome')
+        this.log?.warn(`a request to the webhook ${session.nick} was refused with the status ${status}`);
+    });
+    void session.post({ type: 'request-refused', status, reason, isEmpty });
   }
 
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases them. If memory runs short, the request is aborted. */

@@ -2,9 +2,12 @@
 import type { ClientEvent } from '../../../../src/client/session/events';
 import { identityOfToken } from '../../../../src/config/keys/token';
 import { type AlertWatcher, Caller, Callers, REQUEST_BYTES } from '../../../../src/gateway/http/callers';
+import { HttpError } from '../../../../src/gateway/http/error';
 import type { PendingRequest } from '../../../../src/gateway/http/requests';
 import type { ClusterConnection } from '../../../../src/gateway/sessions/cluster-connection';
 import { attempt } from '../../../../src/lib/attempt';
+import { deferred } from '../../../../src/lib/deferred';
+import { createLogger } from '../../../../src/lib/log';
 
 jest.mock('../../../../src/config/keys/token', () => {
   const actual = jest.requireActual('../../../../src/config/keys/token');
@@ -116,4 +119,25 @@ test.each([
     [true, 1],
     [false, ofThrottled],
   ]);
+});
+
+test("a request that is refused before its webhook's session has opened is logged with the webhook's name", async () => {
+  const machine = { clock: { monotonicMs: () => 0 }, timers: { after: () => () => {} } };
+  const standby = { hasWebhooks: true, webhookWith: () => ({}) } as unknown as AlertWatcher;
+  const write = jest.fn();
+  const callers = new Callers(
+    { machine } as unknown as ClusterConnection,
+    standby,
+    createLogger('gateway', 'warn', write),
+  );
+  const { promise: opened, resolve: open } = deferred<{ type: string }>();
+  const session = { nick: '', state: {}, opened, ended: new Promise(() => {}), post() {} };
+  jest.spyOn(Caller.prototype, 'openSession').mockReturnValue(session as never);
+  const request = { http: { address: '', admit() {} } } as unknown as PendingRequest;
+  const refuse = () => Promise.reject(new HttpError({ code: 'bad-request', message: 'not JSON' }));
+  await expect(callers.serveWebhook('a'.repeat(24), request, refuse)).rejects.toThrow('not JSON');
+  session.nick = 'monitor';
+  open({ type: 'welcome' });
+  await opened;
+  expect(write.mock.calls).toEqual([[expect.stringContaining('the webhook monitor was refused')]]);
 });
