@@ -777,7 +777,7 @@ describe('for commands,', () => {
           const { number, members: people } = groupNamed(state, 'day') as UserGroup;
           const holder = people[0] as number;
           const overrides = [{ id: 1, person: holder, by: holder, from: 1, to: 2 }];
-          const rest = { since: 0, notified: [], skipped: [], dueAt: 1 };
+          const rest = { since: 0, pastHandovers: [], pastOverrides: [], notified: [], skipped: [], dueAt: 1 };
           state.table(Schedules).put({ group: number, people, holder, overrides, ...plan, ...rest });
         }
         const webhook = state.personNamed('webhook')?.key ?? '';

@@ -121,7 +121,7 @@ export class Roster {
     if (command.type === 'cancel-override') schedule.covers = schedule.covers.slice(0, -1);
     if (command.type !== 'add-override') return;
     const [from, to] = [Date.parse(command.from ?? ''), Date.parse(command.to ?? '')];
-    schedule.covers = [...schedule.covers, { id: 0, nick: String(command.nick), by, from, to }];
+    schedule.covers = [...schedule.covers, { id: 0, nick: String(command.nick), by, from, to, isImmediate: false }];
   }
 
   /** @param isDismissal whether the attempt has only withdrawn notifications */
