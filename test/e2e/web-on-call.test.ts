@@ -1,6 +1,7 @@
 /** The web app's On call screen, and its dialogs for schedules and overrides. */
 
 import type { Page } from 'playwright-core';
+import { DAY_MS } from '../../src/chat/values/limits';
 import { synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
 import { until } from '../support/harness/until';
@@ -127,7 +128,10 @@ testPage(
     await ann.keyboard.press('Enter');
     await pressKeyOn(ann, /^Add a schedule/);
     await pressKeyOn(ann, 'Add people');
-    await pressKeyOn(ann, 'Add: bob');
+    await ann.getByRole('button', { name: 'Add: bob' }).waitFor();
+    await ann.getByLabel('Find a person').fill('bo');
+    await ann.keyboard.press('Enter');
+    await ann.getByRole('button', { name: 'Added ✓: bob' }).waitFor();
     await pressKeyOn(ann, 'Done');
     await pressKeyOn(ann, 'Move down: ann');
     await sees(ann, 'ann is now number 2', 'dialog');
@@ -140,6 +144,7 @@ testPage(
     await sees(ann, /^now – /, '.preview');
     expect((await ann.locator('.preview bdi').allTextContents()).slice(0, 3)).toEqual(['ann', 'bob', 'ann']);
     await inspect(ann, 'screen-schedule-form');
+    const handover = Date.parse(`${await ann.locator('input[type=datetime-local]').inputValue()}Z`);
     await ann.getByLabel('Days per shift').press('Enter');
     await sees(ann, 'Edit the schedule', 'dialog');
     expect(await ann.getByRole('button', { name: /^(Add members|Remove: ann)$/ }).count()).toBe(0);
@@ -155,8 +160,20 @@ testPage(
     await sees(bob, /^You: .* 18:00 – Mon .* 18:00$/, 'details');
     await press(bob, 'Cover: @oncall');
     expect(await bob.getByLabel('Who covers').count()).toBe(0);
+    const offeredShifts = () => bob.locator('optgroup[label="A shift"] option').allTextContents();
+    await bob.getByLabel('When').waitFor();
+    const wholeShifts = await offeredShifts();
     await bob.getByLabel('When').selectOption('Other times…');
     await inspect(bob, 'screen-cover');
+    // A day of cover in the middle of ann's second shift interrupts it, and the dialog still offers that shift whole.
+    const dayAfterHandover = (days: number) => new Date(handover + days * DAY_MS).toISOString().slice(0, 16);
+    await bob.getByLabel(/^From/).fill(dayAfterHandover(9));
+    await bob.getByLabel('Until').fill(dayAfterHandover(10));
+    await press(bob, 'Put me on call');
+    await sees(bob, /^You cover /, SCREEN);
+    await press(bob, 'Cover: @oncall');
+    await bob.getByLabel('When').waitFor();
+    expect(await offeredShifts()).toEqual(wholeShifts);
     await bob.getByLabel('When').selectOption('From now, for 2 hours');
     await press(bob, 'Put me on call');
     await sees(ann, 'You are not on call', SCREEN);

@@ -6,10 +6,11 @@
 import { isTimeZone } from '../../chat/features/settings/quiet-hours';
 import { DAY_MS } from '../../chat/values/limits';
 import { fold } from '../../chat/values/names';
-import type { OnCallRow, ShiftRow } from '../../chat/values/schedules';
+import type { OnCallRow } from '../../chat/values/schedules';
 import { excerpt, toDate } from '../../lib/format';
 import { dateTimeOf, localTimeZone, parseFutureTime, to24Hours, WEEKDAYS } from '../text/dates';
 import { shortIdOf } from '../text/on-call';
+import { wholeShifts } from '../text/whole-shifts';
 import { type Action, bareNick, post, problem, queryRows, type ScheduleInput } from './actions';
 
 export interface ScheduleContext {
@@ -141,7 +142,7 @@ function addOverride(words: readonly string[], groups: readonly OnCallRow[], { n
   if (earliest === undefined) return wrong('needs a future time after from');
 
   const shiftIn = ({ shifts }: OnCallRow) =>
-    shifts.find(({ nick, to }) => fold(nick) === fold(bareNick(colleague ?? '')) && (!to || to > earliest));
+    wholeShifts(shifts, earliest).find(({ nick }) => fold(nick) === fold(bareNick(colleague ?? '')));
   const possible = colleague ? groups.filter(shiftIn) : groups;
   const [row, other] = preferred(possible, ({ mayCover, mayManage }) => (by ? mayManage : mayCover));
   if (!row && colleague)
@@ -154,7 +155,7 @@ function addOverride(words: readonly string[], groups: readonly OnCallRow[], { n
   const shift = colleague ? shiftIn(row) : undefined;
   const from = Math.max(earliest, shift?.from ?? 0);
   const end = length ?? until;
-  const to = end === undefined ? shift && endOfShift(row, shift) : parseFutureTime(withFullWeekday(end), from);
+  const to = end === undefined ? shift?.to : parseFutureTime(withFullWeekday(end), from);
   if (end !== undefined && to === undefined) return wrong('needs an end that is after its start');
   const instant = (time = 0) => (time > now ? toDate(time).toISOString() : undefined);
   return post({
@@ -164,13 +165,6 @@ function addOverride(words: readonly string[], groups: readonly OnCallRow[], { n
     from: instant(from),
     to: instant(to),
   });
-}
-
-/** The end of a shift, including the part of it that follows an override. */
-function endOfShift({ shifts }: Pick<OnCallRow, 'shifts'>, shift: ShiftRow): number | undefined {
-  const later = shifts.slice(shifts.indexOf(shift) + 1);
-  const rest = later[0]?.override && !shift.override ? later.find(({ override }) => !override) : undefined;
-  return rest?.person === shift.person ? endOfShift({ shifts: later }, rest) : shift.to;
 }
 
 /** Cancels the override with this number or, without one, the only one that the user is likely to mean. */

@@ -5,6 +5,7 @@ import { HOUR_MS } from '../../chat/values/limits';
 import type { OnCallRow } from '../../chat/values/schedules';
 import { dateTimeOf, localTimeZone } from '../../client/text/dates';
 import { whoOf } from '../../client/text/names';
+import { wholeShifts } from '../../client/text/whole-shifts';
 import { counted, toDate } from '../../lib/format';
 import { formatSpan } from '../view/shift-times';
 import { useLiveRows } from '../view/use-live-rows';
@@ -36,7 +37,7 @@ function CoverForm({ row, people }: { row: OnCallRow; people: NonNullable<OnCall
   const named = useNames();
   const [who, setWho] = useState(me);
   const [when, setWhen] = useState('');
-  const shifts: Offer[] = row.shifts
+  const shifts: Offer[] = wholeShifts(row.shifts, time)
     .filter(({ person }) => person !== who)
     .map((shift) => ({
       key: `shift ${shift.from}`,

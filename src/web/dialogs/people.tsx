@@ -3,7 +3,8 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ArgsOf, RowOf } from '../../chat/api/queries';
-import { whoOf } from '../../client/text/names';
+import { fold } from '../../chat/values/names';
+import { personFilter, whoOf } from '../../client/text/names';
 import { DialogButton } from '../core/catalog';
 import type { Chat } from '../core/chat';
 import { Avatar } from '../view/avatar';
@@ -42,14 +43,31 @@ interface DirectoryProps {
 export function Directory({ beside, only, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
   const { rows, refusal, hasMore } = useRows('directory', { ...only, text: normalizeName(typed) });
+  const { profiles } = useDialogContext().chat.model;
+  const kept = rows?.filter(keeps);
+  /** Enter presses the button of the person with the typed username, or else of the only one who matches. */
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== 'Enter' || event.isComposing) return;
+    event.preventDefault();
+    const name = normalizeName(typed);
+    // The rows may still be the answer to an earlier text.
+    const matches = personFilter(profiles, name);
+    const found = kept?.filter((row) => name !== '' && matches(row.name)) ?? [];
+    const chosen = found.length === 1 ? found[0] : found.find((row) => fold(row.name) === fold(name));
+    if (!chosen) return;
+    const input = event.currentTarget as HTMLInputElement;
+    const entries = input.closest('.finder')?.nextElementSibling?.querySelectorAll('li');
+    entries?.[kept?.indexOf(chosen) ?? -1]?.querySelector('button')?.click();
+    input.select();
+  };
   return (
     <>
       <div class="finder">
-        <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
+        <Filter label="Find a person" value={typed} onInput={setTyped} onKeyDown={onKeyDown} focusOnMount />
         {beside}
       </div>
       <List
-        rows={rows?.filter(keeps)}
+        rows={kept}
         refusal={refusal}
         hasMore={hasMore}
         empty={typed === '' ? 'There is nobody to show.' : 'Nobody has that name.'}
