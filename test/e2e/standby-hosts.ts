@@ -33,6 +33,9 @@ const readiness = async (host: string) => (await fetch(`${originOf(host)}/readyz
 let network: Network;
 let events: readonly NtfyEvent[];
 let secret: string;
+/** A webhook rings only three times at once, so the job and the storm have their own. */
+let jobSecret: string;
+let stormSecret: string;
 const logs: (() => string)[] = [];
 
 function start(host: string): void {
@@ -70,6 +73,18 @@ function triggerOnce(key: string, summary: string): Promise<Response> {
   return fetch(`${originOf(A)}/v2/enqueue`, { method: 'POST', body });
 }
 
+/** Sends host A a storm of warnings that is too large to hold, with one critical alert at its end. */
+function sendStorm(alertname: string): Promise<Response> {
+  const annotations = { description: 'x'.repeat(1000) };
+  const alerts = Array.from({ length: 6000 }, (_, pod) => ({
+    status: 'firing',
+    labels: { alertname: 'PodDown', severity: 'warning', pod: String(pod) },
+    annotations,
+  }));
+  const last = { status: 'firing', labels: { alertname, severity: 'critical' } };
+  return post(`${originOf(A)}/hooks/${stormSecret}`, { alerts: [...alerts, last], groupKey: 'storm' });
+}
+
 async function startHosts(ntfyUrl: string): Promise<void> {
   const flags = [`--hosts=${HOSTS}`, '--base-port=7400', '--open', `--admin=${personKey(1)}`, `--out=${FOLDER}`];
   expect(await synod(['init', ...flags, '--url=https://chat.example.org'])).toMatchObject({ status: 0 });
@@ -89,8 +104,8 @@ async function startHosts(ntfyUrl: string): Promise<void> {
   await untilReady(...HOSTS);
 }
 
-/** Puts Ann on call for a new webhook. @returns its secret */
-async function putOnCall(): Promise<string> {
+/** Puts Ann on call for three new webhooks. */
+async function putOnCall(): Promise<void> {
   const { session: ann, close } = openSession(`${FOLDER}/cluster.json`, 1, { nick: 'ann' });
   const status = async () => (await ann.query('pagers', {}))?.[0]?.status;
   await until('ntfy is offered', async () => (await status()) !== undefined);
@@ -99,11 +114,16 @@ async function putOnCall(): Promise<string> {
   await until('the test page is acknowledged', async () => (await post(originOf(A) + pathname)).ok);
   await until('the pager is confirmed', async () => (await status()) === 'ready');
   await ann.post({ type: 'join', room: 'lobby' });
-  const added = await ann.invite({ type: 'add-webhook', nick: 'alerts', room: 'lobby', renew: false });
   await ann.post({ type: 'set-group', group: 'oncall', nicks: ['ann'] });
-  await ann.post({ type: 'set-alert-group', nick: 'alerts', group: 'oncall', severity: 'critical' });
+  const addWebhook = async (nick: string) => {
+    const added = await ann.invite({ type: 'add-webhook', nick, room: 'lobby', renew: false });
+    await ann.post({ type: 'set-alert-group', nick, group: 'oncall', severity: 'critical' });
+    return path.basename((added as InvitedEvent).link ?? '');
+  };
+  secret = await addWebhook('alerts');
+  jobSecret = await addWebhook('backup');
+  stormSecret = await addWebhook('cluster');
   await close();
-  return path.basename((added as InvitedEvent).link ?? '');
 }
 
 function startAlertmanager(): void {
@@ -126,6 +146,10 @@ async function killTwoHosts(): Promise<void> {
   const forged = triggerOnce(wrongSecret, 'Forged');
   const refused = triggerOnce(secret, 'ShopDown');
   await notification(from, 'Not stored', 'ShopDown');
+  const failed = fetch(`${originOf(A)}/hooks/${jobSecret}/fail`, { method: 'POST', body: 'no space left' });
+  await notification(from, 'Not stored', 'backup has failed');
+  const storm = sendStorm('ApiDown');
+  expect(JSON.stringify(await notification(from, 'Not stored', 'ApiDown'))).not.toContain('PodDown');
   await fire('DiskFull');
   const page = await notification(from, 'Not stored', 'DiskFull');
   expect(page).toMatchObject({ priority: 5 });
@@ -134,6 +158,7 @@ async function killTwoHosts(): Promise<void> {
   await notification(from, 'message_clear', page?.sequence_id ?? '');
   // The requests are held for a while, and would succeed if the majority returned in that time.
   expect([(await refused).status, (await forged).ok]).toEqual([503, false]);
+  expect([(await failed).status, (await storm).status]).toEqual([503, 503]);
   [B, C].forEach(start);
   await notification(from, 'The chat is back', A);
   expect(JSON.stringify(events)).not.toContain('Forged');
@@ -154,7 +179,9 @@ async function cutOffOneGateway(): Promise<void> {
   await sleep(3 * STANDBY_MS);
   await until('the message about the gap', async () => (await gapMessages()).length > 0);
   expect(await gapMessages()).toEqual([
-    expect.stringMatching(/10\.1\.0\.1.* reached no majority.*Refused alerts of.*ShopDown/s),
+    expect.stringMatching(
+      /10\.1\.0\.1.* reached no majority.*Refused alerts of.*ShopDown.*backup has failed.*ApiDown.*and \d{4} more/s,
+    ),
   ]);
   expect(events.slice(from).filter(({ message }) => message?.includes('has reached no majority'))).toEqual([]);
 }
@@ -183,7 +210,7 @@ test('a host pages by itself exactly while no host has a majority', async () => 
   events = await ntfy.subscribe('ann');
   try {
     await startHosts(ntfy.url);
-    secret = await putOnCall();
+    await putOnCall();
     startAlertmanager();
     // Each gateway asks for the list every second, and nothing outside shows when it has the one with the webhook.
     await sleep(2000);

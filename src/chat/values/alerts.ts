@@ -79,6 +79,8 @@ export const OVERFLOW_KEY = '';
 export const HEARTBEAT_KEY = 'synod-heartbeat';
 /** The key of the alert that stands for the part of a storm that could not be read (ADR 106). */
 export const UNREAD_KEY = 'synod-unread';
+/** The end of the key of the alert that counts the omitted alerts of a card. */
+export const TRUNCATED_SUFFIX = ' truncated';
 /** The `cardKey` of a report that applies only to alerts which have a row. It carries the resolved alerts of a storm. */
 export const KNOWN_ONLY_KEY = 'synod-known-only';
 

@@ -13,9 +13,9 @@ import { endOfOutput } from '../webhooks/job-output';
 const UNREADABLE = "The job's output could not be read.";
 
 /** The job's alert as a report. It is not posted, but lets the gateway page for a failure while it reaches no majority. */
-function jobAlert(state: AlertEvent['state']): PlainCommand {
+function jobAlert({ standbyWebhook }: Caller, state: AlertEvent['state']): PlainCommand {
   const alerts = [{ key: HEARTBEAT_KEY, state, severity: 'critical', label: '' }] as const;
-  return { type: 'alert', room: '', alerts, card: { title: 'A job has failed' }, urgent: false };
+  return { type: 'alert', room: '', alerts, card: { title: `${standbyWebhook?.nick} has failed` }, urgent: false };
 }
 
 /** Fires the job's alert. A body that cannot be read must not hide the failure. @throws HttpError */
@@ -32,7 +32,9 @@ export async function postFailure(request: PendingRequest, caller: Caller, exitS
     });
   const output = await caller.parse(request, () => endOfOutput(body, connection.limits.textBytes));
   const command = { type: 'job-failed', exitStatus, output } as const;
-  return caller.withAlerts(request, [jobAlert('firing')], () => postInLine(request, caller, command).then(orThrow));
+  return caller.withAlerts(request, [jobAlert(caller, 'firing')], () =>
+    postInLine(request, caller, command).then(orThrow),
+  );
 }
 
 /** Reads a log that is too large to hold, and keeps as much of its end as a card can have. @throws HttpError */
@@ -58,7 +60,7 @@ export function postSuccess(request: PendingRequest, caller: Caller, mayBeStray 
   const command: PlainCommand = mayBeStray
     ? { type: 'say', room: '', text: '', kind: 'message' }
     : { type: 'heartbeat' };
-  return caller.withAlerts(request, mayBeStray ? [] : [jobAlert('resolved')], async () => {
+  return caller.withAlerts(request, mayBeStray ? [] : [jobAlert(caller, 'resolved')], async () => {
     const outcome = await postInLine(request, caller, command);
     return outcome.type === 'error' && outcome.code === 'bad-text' ? undefined : orThrow(outcome);
   });

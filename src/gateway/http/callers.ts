@@ -389,9 +389,14 @@ export class Caller {
     }
   }
 
+  /** What the standby list says about this token's webhook; undefined if it pages nobody. */
+  get standbyWebhook(): StandbyWebhook | undefined {
+    return this.standby?.webhookWith(this.token.secretIds);
+  }
+
   /** The state that a request must wait for before it is parsed. A paging webhook's alerts are read also without a majority. */
   get stateForParsing(): 'valid' | 'writable' {
-    return this.standby?.webhookWith(this.token.secretIds) ? 'valid' : 'writable';
+    return this.standbyWebhook ? 'valid' : 'writable';
   }
 
   /**
@@ -400,7 +405,7 @@ export class Caller {
    * @throws HttpError
    */
   async withAlerts<Result>(request: PendingRequest, commands: readonly PlainCommand[], post: () => Promise<Result>) {
-    const webhook = this.standby?.webhookWith(this.token.secretIds);
+    const webhook = this.standbyWebhook;
     const end =
       webhook &&
       this.standby?.watch(

@@ -14,6 +14,8 @@ import {
   RETURN_MS,
   reachesThreshold,
   type Severity,
+  TRUNCATED_SUFFIX,
+  UNREAD_KEY,
 } from '../../chat/values/alerts';
 import { HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import {
@@ -128,8 +130,7 @@ export class Outage {
     return reports.flatMap(({ alerts: events, card, cardKey }) =>
       events.flatMap(({ key: reported, state, severity, label }) => {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
-        // A job's success matters only if it ends a failure.
-        const isIdle = state === 'resolved' && (!fits || (reported === HEARTBEAT_KEY && !known.has(reported)));
+        const isIdle = state === 'resolved' && (!fits || (isRoutineEnd(reported) && !known.has(reported)));
         if (state === 'acknowledged' || isIdle) return [];
         const key = fits ? reported : OVERFLOW_KEY;
         const isKnown = known.has(key);
@@ -268,6 +269,11 @@ export class Outage {
     this.record.alerts.push(alert);
     return alert;
   }
+}
+
+/** Whether ordinary requests resolve this key, such as a job's success or a complete list of alerts. That matters only if it was firing. */
+function isRoutineEnd(key: string): boolean {
+  return key === HEARTBEAT_KEY || key === UNREAD_KEY || key.endsWith(TRUNCATED_SUFFIX);
 }
 
 function titleOf(cardTitle: string, label: string): string {

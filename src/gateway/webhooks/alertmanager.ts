@@ -11,6 +11,7 @@ import {
   MAX_ALERTS_IN_REPORT,
   MAX_LISTED_ALERTS,
   SEVERITIES,
+  TRUNCATED_SUFFIX,
 } from '../../chat/values/alerts';
 import type { Card } from '../../chat/values/cards';
 import { clipped, utf8Length } from '../../chat/values/text';
@@ -288,7 +289,7 @@ function silenceOf(labels: Texts, { externalURL }: Fields): string {
  */
 function truncationOf(cardKey: string, alerts: readonly AlertEvent[], label: string): AlertEvent {
   const { state, severity } = alerts[0] as AlertEvent;
-  const key = `${cardKey} truncated`;
+  const key = cardKey + TRUNCATED_SUFFIX;
   if (label && state === 'firing') return { key, state, severity, label };
   return { key, state: 'resolved', severity, label: 'no more alerts are left out' };
 }

@@ -4,6 +4,8 @@ import { type AlertEvent, type AlertReport, HEARTBEAT_KEY, type Threshold } from
 import { HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import type { StandbyWebhook } from '../../../../src/chat/values/standby';
 import { Outage } from '../../../../src/gateway/standby/outage';
+import { Storm } from '../../../../src/gateway/webhooks/storm';
+import { allOf } from '../webhooks/steps';
 
 /** Whether a warning with this card key pages at a time. */
 function pages(threshold: Threshold, cardKey: string, owned: StandbyWebhook['owned'] = [], wallMs = 0): boolean {
@@ -46,4 +48,14 @@ test("a job's failure pages, and its success is noted only if it ends a failure"
   expect(add('resolved')).toEqual([]);
   expect(add('firing')).toMatchObject([{ isFiring: true, revision: 1 }]);
   expect(add('resolved')).toMatchObject([{ isFiring: false }]);
+});
+
+test("a storm's report that nothing is left out or unread is not listed as a refused alert", () => {
+  const webhook = { author: 1, nick: 'monitor', secretIds: [], snoozedUntil: 0, mayShowTitles: true, levels: [] };
+  const storm = new Storm();
+  const alerts = [{ status: 'firing', labels: { alertname: 'DiskFull' }, fingerprint: 'disk' }];
+  storm.write(Buffer.from(JSON.stringify({ alerts, groupKey: 'group' })));
+  const outage = Outage.begin(0);
+  outage.add({ ...webhook, threshold: 'default', owned: [] }, allOf(storm.reports(65_536)), 0);
+  expect(outage.reports(0)).toMatchObject([{ refused: [{ key: 'disk' }], total: 1 }]);
 });
