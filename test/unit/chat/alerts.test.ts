@@ -13,6 +13,7 @@ import { utf8Length } from '../../../src/chat/values/text';
 import { keyFor } from '../../support/people';
 import { fullDigest } from './full-digest';
 import {
+  aboutFirst,
   alert,
   cardsOf,
   HOOK,
@@ -37,13 +38,6 @@ const resolve = (index: number): Command => ({ type: 'resolve-alert', room: 'lob
 const inboxOf = ({ state }: World, session: string) =>
   runQuery(state, keyFor(session), 'notifications')?.map(({ index }) => index);
 const numbered = (count: number, from = 0) => Array.from({ length: count }, (_, at) => ({ key: `k${from + at}` }));
-
-/** Applies a command that refers to the lobby's first message, together with the result of the server's lookup of that message. */
-function aboutFirst(world: World, session: string, command: Command) {
-  const { position, author } = world.history.find(({ kind }) => kind === 'message') ?? { position: 0, author: 0 };
-  const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted: false }];
-  return world.apply({ type: 'resolved', group: world.group(session, command), messages, erasedAt: 0, resolved: [] });
-}
 
 describe('an alert', () => {
   test('is posted once however often it is reported, and shows its duration once it is resolved', () => {

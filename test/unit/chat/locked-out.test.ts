@@ -113,6 +113,7 @@ const TIMED_TABLES: Record<string, string | Record<string, (world: World) => unk
   alertEscalations: 'it only records past pages',
   schedules: 'they skip such a person, which schedules.test.ts covers',
   overrideRates: 'it only limits what its person may send',
+  quotingNotices: 'it only removes titles from a notice',
   gapReports: 'only their cards page, and test/unit/gateway/standby/standby.test.ts covers a removed webhook',
   refusedRequests: 'its rows only expire',
   pagingClock: 'it belongs to no account',

@@ -74,3 +74,10 @@ export function pass(world: World, ms: number): Pick<Done, 'events'> {
   }
   return { events: world.history.slice(before) };
 }
+
+/** Applies a command that refers to the lobby's first message, together with the result of the server's lookup of that message. */
+export function aboutFirst(world: World, session: string, command: Command) {
+  const { position, author } = world.history.find(({ kind }) => kind === 'message') ?? { position: 0, author: 0 };
+  const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted: false }];
+  return world.apply({ type: 'resolved', group: world.group(session, command), messages, erasedAt: 0, resolved: [] });
+}

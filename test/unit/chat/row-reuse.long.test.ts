@@ -189,5 +189,6 @@ test('after random commands, no table mutates a row in place, and the state matc
     'secondDismissals',
     'pagerRings',
     'watchdogFailures',
+    'quotingNotices',
   ]);
 });

@@ -1,9 +1,11 @@
 /** Tests of rotations, overrides and handovers (ADR 105). */
 
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
+import { scrub } from '../../../src/chat/api/scrub';
 import { nextExtension } from '../../../src/chat/features/on-call/handover-times';
 import { Schedules } from '../../../src/chat/state/schedules';
 import { VERSION_0_5 } from '../../../src/chat/values/cluster';
+import type { EventRun } from '../../../src/chat/values/events';
 import {
   DAY_MS,
   HOUR_MS,
@@ -12,8 +14,9 @@ import {
   OVERRIDES_PER_HOUR,
 } from '../../../src/chat/values/limits';
 import { withShiftsAt } from '../../../src/chat/values/standby';
+import { Texts } from '../../../src/chat/values/text';
 import { keyFor } from '../../support/people';
-import { monitored, report } from './monitor';
+import { aboutFirst, monitored, report } from './monitor';
 import { BOT, CAROL, DAVE, GATEWAY, GUEST, nicksOf, OUTSIDER, post, setFallback, setGroup } from './on-call';
 import { formattedQuery, runQuery } from './queries';
 import { answerTo, goTo, NOW, noticesTo, onCall, scheduled, setSchedule, unscheduled } from './scheduled';
@@ -240,16 +243,53 @@ describe('handovers', () => {
     expect(paged(world, done)).toEqual(['carol']);
   });
 
-  test("the notice names a maintenance window, and no title that a room's retention will delete", () => {
+  test('the notice names a maintenance window', () => {
     const world = withPhones(scheduled(), CAROL);
     goTo(world, '2027-01-11T07:00Z');
-    world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, confirmed: true });
-    fire(world, 'secret');
+    fire(world, 'disk');
     world.does(BOB, { type: 'snooze-webhook', nick: 'monitor', minutes: 240 });
     expect(noticesTo(CAROL, goTo(world, MONDAY)).join().split('\n').slice(2)).toEqual([
-      '- an alert of monitor (#lobby, message 1): snoozed by bob for 3 h more',
+      '- disk (#lobby, message 1): snoozed by bob for 3 h more',
       'All alerts of monitor are snoozed for 3 h more.',
     ]);
+  });
+
+  describe('the titles in the notice', () => {
+    function handedOver() {
+      const world = withPhones(scheduled(), CAROL);
+      goTo(world, '2027-01-11T07:00Z');
+      fire(world, 'secret');
+      const notice = goTo(world, MONDAY).events.find(({ text }) => text.includes('- secret'));
+      /** What a reader gets for the notice after a sweep at this much later time. */
+      const textAfter = (ms: number) => {
+        world.sweep(ms);
+        const stored = { ...notice, texts: Texts.of([notice?.text ?? '']) } as EventRun;
+        return scrub(world.state.unerased, stored)[0]?.texts.at(0);
+      };
+      return { world, textAfter };
+    }
+
+    test.each<[string, Command]>([
+      ['the card is deleted', { type: 'delete', room: 'lobby', index: 1 }],
+      ['its webhook is erased', { type: 'erase-person', who: 'monitor', confirmed: true }],
+      ["the room's retention limit deletes it", { type: 'retain', room: 'lobby', ageMs: HOUR_MS, confirmed: true }],
+    ])('are erased when %s', (_, command) => {
+      const { world, textAfter } = handedOver();
+      expect(textAfter(0)).toContain('- secret');
+      if (command.type === 'erase-person')
+        world.does(ALICE, { type: 'set-alert-group', nick: 'monitor', severity: 'default' });
+      expect(aboutFirst(world, ALICE, command).outcomes[0]?.refusal).toBeUndefined();
+      world.sweep(command.type === 'retain' ? 3 * HOUR_MS : 0);
+      expect(textAfter(0)).toMatch(
+        /^You are on call .*\n1 open alert.*\n- an alert of monitor \(#lobby, message 1\): nobody owns it$/,
+      );
+    });
+
+    test('are erased after a week, so that the servers need not remember the notice for ever', () => {
+      const { textAfter } = handedOver();
+      expect(textAfter(6 * DAY_MS)).toContain('- secret');
+      expect(textAfter(DAY_MS)).toContain('- an alert of monitor');
+    });
   });
 
   test('an alert in the first round after the instant pages the new person, before any sweep', () => {

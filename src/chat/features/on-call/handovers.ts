@@ -14,7 +14,7 @@ import { hasAccess, mayRead, maySee } from '../../rules/visibility';
 import { AlertCards, AlertGroups } from '../../state/alerts';
 import { PagingSettings, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
-import { retentionOf } from '../../state/retention';
+import { conversationKey } from '../../state/rooms';
 import { HANDOVER_PLAN, hasSameTiming, peopleIn, type Schedule, Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
@@ -23,15 +23,15 @@ import { OBSTACLES, type PagingObstacle } from '../../values/coverage';
 import { DAY_MS, MAX_HANDOVERS } from '../../values/limits';
 import { addDays, formatLocalTime, formatWithOffset, offsetOf } from '../../values/local-times';
 import { roomLabel } from '../../values/names';
+import type { OpenAlertRow } from '../../values/schedules';
 import { canBePagedIn, obstacleFor } from './coverage';
 import { keptHandovers, timingAfter } from './handover-times';
 import { openAlertsOf } from './open-alerts';
+import { MAX_LISTED, mayQuoteIn, recordQuotes } from './quoted-titles';
 import { advance, availabilityIn, rewind, type Shift, shiftsOf, takeovers } from './shifts';
 
 /** How long before a shift its person is told of it. */
 const NOTICE_MS = DAY_MS;
-/** How many cards, and how many maintenance windows, the notice of a handover lists. */
-const MAX_LISTED = 10;
 
 /** The leader adds further handovers to the schedule of the group with this ID. The entry is ignored unless they follow the ones that it has. */
 export const ExtendSchedule = typed('extend-schedule', { schedule: count, ...HANDOVER_PLAN });
@@ -178,9 +178,14 @@ function handOver(application: Application, group: UserGroup, schedule: Schedule
     );
   const [end] = takeovers(shiftsOf(schedule, availabilityIn(state)));
   const until = end ? `, until ${formatTimeIn(schedule, end.from)}` : '';
-  const open = openWorkFor(state, group, state.personNumbered(next) as Person, time);
-  const lines = [`You are on call in @${group.name} now${until}.`, ...open];
-  tellScheduled(application, group, next, () => lines.join('\n'), { warns: true });
+  const person = state.personNumbered(next) as Person;
+  const { cards, titled, untitled } = openWorkFor(state, group, person, time);
+  const quotes = cards.length > 0 && mayQuoteIn(state, conversationKey(person.key, person.key));
+  const head = `You are on call in @${group.name} now${until}.`;
+  const posted = tellScheduled(application, group, next, () => `${head}\n${quotes ? titled : untitled}`, {
+    warns: true,
+  });
+  if (posted && quotes) recordQuotes(application, `${head}\n${untitled}`, cards);
 
   // The next sweep follows at once, and pages the new person for everything that nobody has answered.
   application.cleanUp = 'partial';
@@ -229,6 +234,7 @@ const ADVICE: Readonly<Partial<Record<PagingObstacle, string>>> = {
  * Posts a notice about a schedule to a person.
  * @param write gets a function that names somebody, unless the reader is a guest who may not know of them
  * @param options.warns whether to add a warning if no page would reach the person
+ * @returns whether the person can get notices
  */
 export function tellScheduled(
   application: Application,
@@ -236,10 +242,10 @@ export function tellScheduled(
   number: number,
   write: (nameOf: (person: number) => string) => string,
   { warns = false } = {},
-): void {
+): boolean {
   const { state } = application;
   const person = state.personNumbered(number);
-  if (!person || !hasAccess(state, person.key) || person.state !== 'active') return;
+  if (!person || !hasAccess(state, person.key) || person.state !== 'active') return false;
   const nameOf = (other: number) => {
     const found = state.personNumbered(other);
     return found && maySee(state, person.key, found.key) ? found.nick : 'Somebody else';
@@ -248,22 +254,21 @@ export function tellScheduled(
   const warning = obstacle && `Warning: a page may not reach you: ${person.nick} ${OBSTACLES[obstacle]}.`;
   const lines = [write(nameOf), ...(warning ? [`${warning} ${ADVICE[obstacle] ?? ''}`.trim()] : [])];
   tell(application, person.key, lines.join('\n'));
+  return true;
 }
 
 /** Describes what is firing, owned and snoozed at the webhooks that page a group, as far as this person may read it. */
-function openWorkFor(state: ChatState, group: UserGroup, person: Person, time: number): readonly string[] {
+function openWorkFor(state: ChatState, group: UserGroup, person: Person, time: number) {
   const actor = asPerson(person.key);
   const authors = webhooksPaging(state, group);
   const cards = authors.flatMap((author) => state.table(AlertCards).find('author', author));
   const rows = openAlertsOf({ state, actor, time }, cards, MAX_LISTED);
-  const lines = rows.map(({ room, index, title, sender, state: phase, owner, until }) => {
-    const found = state.roomsByKey.get(state.resolveRoom(person.key, room) ?? '');
-    const what = found && retentionOf(state, found) === 0 ? title : `an alert of ${sender}`;
+  const lineOf = ({ room, index, state: phase, owner, until }: OpenAlertRow, what: string) => {
     const by = owner ? ` by ${owner.nick}` : '';
     const how = { unowned: 'nobody owns it', quiet: 'pages nobody', acknowledged: `acknowledged${by}` };
     const status = phase === 'snoozed' ? `snoozed${by} for ${formatDuration((until ?? time) - time)} more` : how[phase];
     return `- ${what} (${roomLabel(room)}, message ${index}): ${status}`;
-  });
+  };
   const windows = authors.flatMap((author) => {
     const { snooze } = state.table(PagingSettings).of(String(author));
     if (!snooze || !pagingRoomsOf(state, author).some(({ key }) => mayRead(state, actor, key))) return [];
@@ -272,5 +277,12 @@ function openWorkFor(state: ChatState, group: UserGroup, person: Person, time: n
   });
   const total = rows.length + (rows.at(-1)?.more ?? 0);
   const head = total === 0 ? 'Nothing is firing.' : `${counted(total, 'open alert')}; /oncall shows them all:`;
-  return [head, ...lines, ...windows.slice(0, MAX_LISTED)];
+  const textWith = (nameOf: (row: OpenAlertRow) => string) =>
+    [head, ...rows.map((row) => lineOf(row, nameOf(row))), ...windows.slice(0, MAX_LISTED)].join('\n');
+  const listed = rows.flatMap((row) => cards.filter(({ position }) => position === row.position));
+  return {
+    cards: listed.map(({ room, index, author }) => ({ room, index, author })),
+    titled: textWith(({ title }) => title),
+    untitled: textWith(({ sender }) => `an alert of ${sender}`),
+  };
 }

@@ -31,6 +31,7 @@ import { formatLocalTime, parseInstant } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
 import { applySchedule, applySchedules, costOf, formatTimeIn, outOfDateSchedules, tellScheduled } from './handovers';
 import { alertRooms, openAlerts } from './open-alerts';
+import { dueNotices, QUOTE_TRIGGERS, QuotingNotices, removeTitles } from './quoted-titles';
 import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
 import { onCall, preview, shiftList } from './shift-queries';
 import { availabilityIn, shiftsOf, TOLERANCE_MS } from './shifts';
@@ -259,8 +260,9 @@ export const schedules = feature({
     { ...cancelOverride, ...SINCE },
   ],
   queries: [onCall, shiftList, preview, openAlerts, alertRooms],
-  tables: [Schedules, OverrideRates],
+  tables: [Schedules, OverrideRates, QuotingNotices],
   triggers: {
+    ...QUOTE_TRIGGERS,
     clockSetBack(state, ms) {
       const table = state.table(Schedules);
       for (const one of table.rows())
@@ -269,5 +271,12 @@ export const schedules = feature({
   },
   access: { guests: ['add-override', 'cancel-override', 'on-call', 'shifts', 'open-alerts', 'alert-rooms'] },
   // This runs right after accounts have ended, so that the later steps of that sweep page the right person.
-  timedWork: { order: 3, isDue: (state, now) => outOfDateSchedules(state, now).length > 0, run: applySchedules },
+  timedWork: {
+    order: 3,
+    isDue: (state, now) => outOfDateSchedules(state, now).length + dueNotices(state, now).length > 0,
+    run(application) {
+      applySchedules(application);
+      removeTitles(application);
+    },
+  },
 });
