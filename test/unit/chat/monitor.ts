@@ -1,6 +1,6 @@
 /** Test helpers: a chat with a webhook that reports alerts, and functions that return what its room shows. */
 
-import type { CommandOf } from '../../../src/chat/api/commands';
+import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import type { AlertEvent, AlertReport } from '../../../src/chat/values/alerts';
 import { storedDetails } from '../../../src/chat/values/notified';
 import { withEdits } from '../../../src/store/history/target-index';
