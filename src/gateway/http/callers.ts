@@ -155,8 +155,13 @@ export class Callers {
     if (nowMs < caller.reported.atMs + MINUTE_MS && seriousness <= caller.reported.seriousness) return;
     caller.reported = { atMs: nowMs, seriousness };
     const reason = clipped(message.replace(/[\p{C}\s]/gu, ' '), MAX_REFUSAL_UNITS);
-    this.log?.warn(`a request to the webhook ${caller.session.nick} was refused with the status ${status}`);
-    void caller.session.post({ type: 'request-refused', status, reason, isEmpty });
+    const { session } = caller;
+    // A token that is known to be valid can be refused before its session has opened, and has learnt the webhook's name.
+    void session.opened.then(({ type }) => {
+      if (type === 'welcome')
+        this.log?.warn(`a request to the webhook ${session.nick} was refused with the status ${status}`);
+    });
+    void session.post({ type: 'request-refused', status, reason, isEmpty });
   }
 
   /** Sets the bytes charged to a request whose token is not known yet; 0 releases them. If memory runs short, the request is aborted. */
@@ -384,9 +389,14 @@ export class Caller {
     }
   }
 
+  /** What the standby list says about this token's webhook; undefined if it pages nobody. */
+  get standbyWebhook(): StandbyWebhook | undefined {
+    return this.standby?.webhookWith(this.token.secretIds);
+  }
+
   /** The state that a request must wait for before it is parsed. A paging webhook's alerts are read also without a majority. */
   get stateForParsing(): 'valid' | 'writable' {
-    return this.standby?.webhookWith(this.token.secretIds) ? 'valid' : 'writable';
+    return this.standbyWebhook ? 'valid' : 'writable';
   }
 
   /**
@@ -395,7 +405,7 @@ export class Caller {
    * @throws HttpError
    */
   async withAlerts<Result>(request: PendingRequest, commands: readonly PlainCommand[], post: () => Promise<Result>) {
-    const webhook = this.standby?.webhookWith(this.token.secretIds);
+    const webhook = this.standbyWebhook;
     const end =
       webhook &&
       this.standby?.watch(
