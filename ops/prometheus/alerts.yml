@@ -28,11 +28,19 @@ groups:
       # Fires for any failing check of synod status. It takes the lowest level that any server reports, because a server
       # that is cut off from the network reports all the others as missing.
       - alert: SynodCheckFails
-        expr: min by (job, subject, name) (synod_check) > 0
+        expr: min by (job, subject, name) (synod_check{name!~"the restore test of .*"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }}: the check of {{ $labels.name }} fails. synod status says why, and what to do."
+
+      # A new backup is first tested within an hour, so this waits longer than SynodCheckFails.
+      - alert: SynodRestoreNotProven
+        expr: min by (job, name) (synod_check{name=~"the restore test of .*"}) > 0
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }}: {{ $labels.name }} has failed, is overdue, or has never run. synod status says why, and what to do."
 
       # Synod pages its admins for this too, but they may be as unreachable as those on call.
       - alert: SynodPagesReachNobody

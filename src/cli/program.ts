@@ -497,7 +497,10 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
 
 function dataCommands(program: Command): void {
   clusterCommand(program, 'backup', 'update the continuous backup now, or make a full backup in a folder')
-    .argument('[folder]', 'an empty folder, or an earlier full backup; with --check, any backup or a recovery file')
+    .argument(
+      '[folder]',
+      'an empty folder, or an earlier full backup; with --check or --list, any backup or a recovery file',
+    )
     .addOption(
       new Option('--check', 'restore the backup into a temporary folder, and verify it').conflicts([
         'withoutMajority',
@@ -505,6 +508,7 @@ function dataCommands(program: Command): void {
         'before',
       ]),
     )
+    .addOption(new Option('--list', 'show the restore points').conflicts(['check', 'withoutMajority', 'id', 'before']))
     .addOption(new Option('--scheduled').hideHelp())
     .addOption(new Option('--log <format>').choices(LOG_FORMATS).hideHelp())
     .option('--without-majority', 'if a majority is gone for good: copy what the remaining servers have')
@@ -516,6 +520,8 @@ function dataCommands(program: Command): void {
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .action(async (folder, flags) => {
       if (flags.log) setLogFormat(flags.log);
+      if (flags.list) return printLine(await (await import('./data/list-backup')).listBackup(folder, flags));
+      if (flags.check && flags.scheduled) return (await import('./data/scheduled-test')).runScheduledTest(flags);
       if (flags.check) return printLine(await (await import('./data/check-backup')).checkBackup(folder, flags));
       if (folder !== undefined) return printLine(await (await import('./data/backup')).backup(folder, flags));
       await (await import('./data/continuous-backup')).continueBackup(flags);

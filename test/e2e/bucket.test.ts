@@ -2,7 +2,17 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { synod } from '../support/harness/cluster';
@@ -128,6 +138,42 @@ test('a lost host is restored with its keys from the bucket and the recovery fil
   await until('a backup of the restored chat', () => bucket.points > points);
   expect(await must('new', ['history', '--room', 'lobby'])).toContain(SECRET);
   expect(readdirSync(folder).filter((name) => name.startsWith('synod-backup'))).toEqual([]);
+});
+
+test('synod run tests the restore by itself, deletes what a killed test has left, and does not test again after a restart', async () => {
+  await init(0.01, '--servers', '1');
+  const created = new Set<string>();
+  const watcher = watch(folder, (_, name) => name?.startsWith('synod-restore-test') && created.add(name));
+  const host = start('mine', { ...s3, TMPDIR: folder });
+  await until('the restore test', () => host.log.includes('restored and verified')).finally(() => watcher.close());
+  expect(await backupChecks('mine')).toMatch(/"level":"ok","text":"synod backup --check of \S+ last succeeded/);
+  await stop('mine');
+
+  const scratch = at([...created][0] as string);
+  mkdirSync(path.join(scratch, 'copy'), { recursive: true });
+  const restarted = start('mine', { TMPDIR: folder });
+  await until('the removal of the copy', () => !existsSync(scratch));
+  const again = await attempt('mine', ['backup', '--check', '--scheduled']);
+  expect([again, restarted.log]).toMatchObject([{ status: 0, stderr: '' }, expect.not.stringContaining('verified')]);
+});
+
+test('the restore points are listed, and those that are incomplete or unreadable are marked', async () => {
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  await must('mine', ['post', '--nick', 'ann', SECRET]);
+  const earlier = new Set(bucket.objects.keys());
+  await must('mine', ['backup']);
+  for (const key of bucket.objects.keys()) if (!earlier.has(key) && key.includes('objects')) bucket.objects.delete(key);
+  bucket.objects.set('chat/points/2001-01-01T00-00-00.000Z', Buffer.from('junk'));
+  const list = await must('mine', ['backup', '--list']);
+  expect(list.trimEnd().split('\n')).toEqual([
+    expect.stringMatching(/^time +generation +round +size +state$/),
+    expect.stringMatching(/^2001-01-01T00:00:00.000Z .* unreadable/),
+    expect.stringMatching(/^\S+Z +0 +\d+ +[\d.]+ \w+ +complete$/),
+    expect.stringMatching(/^\S+Z .* incomplete/),
+  ]);
+  expect((await synod(['backup', '--list', at('mine/keys/recovery.key')])).stdout).toBe(list);
 });
 
 test('small and large objects that an interrupted upload left one byte short are uploaded again', async () => {

@@ -1,6 +1,6 @@
 /** A cluster as its operator sees it: metrics, probes, logs, `synod doctor`, and the files in ops/. */
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ServerStatus } from '../../src/protocol/wire/peer';
@@ -57,7 +57,10 @@ test('the shipped Prometheus alerts and dashboard use only metrics that exist', 
   const queries = ops('prometheus/alerts.yml') + ops('grafana/dashboard.json');
   const used = queries.match(/\b(synod|process|nodejs)_\w+(\{le="[\d.]+"\})?/g) ?? [];
   expect(used.length).toBeGreaterThan(30);
-  expect(used.filter((name) => !served.includes(`\n${name} `) && !served.includes(`\n${name}{`))).toEqual([]);
+  const unsampled = used.filter((name) => !served.includes(`\n${name} `) && !served.includes(`\n${name}{`));
+  // This cluster has no continuous backup, so the metrics of one are only declared.
+  const isOfBackup = (name: string) => /^synod_(backup|restore)_/.test(name) && served.includes(`# TYPE ${name} `);
+  expect(unsampled.filter((name) => !isOfBackup(name))).toEqual([]);
 });
 
 test('the coverage is checked in synod doctor and in the metrics', async () => {
@@ -82,6 +85,21 @@ test('a backup is recorded on every server, and shown by synod doctor', async ()
     return servers.every(({ backup }: ServerStatus) => backup?.round);
   });
   expect(await doctor()).toMatch(/^warning +backup +the last backup is \d+ s old, and on the same disk/m);
+});
+
+test('a restore test that would fill the disk is refused before it writes anything', async () => {
+  const to = path.join(cluster.folder, 'large');
+  const config = path.join(cluster.folder, 'with-large-backup.json');
+  writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(cluster.config, 'utf8')), backup: { to } }));
+  expect(await synod(['backup', '--config', config])).toMatchObject({ status: 0 });
+  // A sparse file makes the backup look as large as the disk.
+  const { blocks, bsize } = statfsSync(to);
+  truncateSync(path.join(to, 'rounds', readdirSync(path.join(to, 'rounds'))[0] as string), blocks * bsize);
+  const env = { ...process.env, TMPDIR: cluster.folder };
+  expect(await synod(['backup', '--check', '--config', config], '', env)).toMatchObject({
+    status: 74,
+    stderr: expect.stringMatching(/the restore test needs .* of free space, and has .*TMPDIR/),
+  });
 });
 
 test('a continuous backup does not recreate its folder when that is gone, as after an unmount', async () => {

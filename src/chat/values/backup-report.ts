@@ -14,6 +14,11 @@ export function restoreTestOf(subject: string): string {
   return `the restore test of ${subject}`;
 }
 
+/** Whether a report is about a continuous backup itself. Its subject is then an address or an absolute path. */
+export function isContinuous({ subject }: { readonly subject: string }): boolean {
+  return /^(s3:|\/)/.test(subject);
+}
+
 export const MAX_REPORT_UNITS = 1024;
 export const MAX_BACKUP_SUBJECTS = 32;
 
@@ -43,5 +48,6 @@ export type BackupReport = Of<typeof BackupReport>;
  * success.
  */
 export const HEALTH_FIELDS = { ...REPORT_FIELDS, successAgeMs: optional(count), succeededAt: count };
-export const BackupHealth = record({ ...HEALTH_FIELDS, ...FIGURE_FIELDS });
+/** `streakMs` is the time since the reports began to be all successes, or all failures. It is unknown before `VERSION_0_6`. */
+export const BackupHealth = record({ ...HEALTH_FIELDS, ...FIGURE_FIELDS, streakMs: optional(count) });
 export type BackupHealth = Of<typeof BackupHealth>;

@@ -1,23 +1,26 @@
 /** `synod backup --check`: restores a backup into a temporary folder, and loads it as a server would. */
 
+import { statfsSync } from 'node:fs';
 import path from 'node:path';
 import { restoreTestOf } from '../../chat/values/backup-report';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
-import { isBucket } from '../../config/schema';
+import { type ClusterConfig, isBucket } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
+import { formatBytes } from '../../lib/format';
 import { loadStored } from '../../store/data-folder/load';
 import { openStorage } from '../../store/journal/server-storage';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
-import { withScratch } from '../../tools/backup/reading';
+import { chooseRestorePoint, withScratch } from '../../tools/backup/reading';
 import { restoreBackup } from '../../tools/backup/restore';
-import { RestorePoints } from '../../tools/backup/restore-points';
+import { objectsOf, RestorePoints } from '../../tools/backup/restore-points';
+import { MIN_FREE_BYTES } from '../../tools/monitor/checks';
 import { bucketOf, destinationAt, withSource } from '../common/backup-source';
 import type { ConfigFlags } from '../common/context';
 import { showProgress } from '../common/progress';
 import { requestFrom } from '../common/server-requests';
 import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
-import { recordResult, recordSuccess, withServers } from './backup-reports';
+import { isOnDataDisk, recordResult, recordSuccess, withServers } from './backup-reports';
 import { backupConfigOf, writerOf } from './continuous-backup';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
@@ -31,15 +34,12 @@ const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 export async function checkBackup(source: string | undefined, flags: ConfigFlags): Promise<string> {
   if (source !== undefined) return restoreAsTest(await destinationAt(source));
   const { config, subject } = writerOf(flags);
-  const { to } = backupConfigOf(config);
-  const destination = isBucket(to)
-    ? await bucketOf({ ...readRecovery(recoveryFileOf(config)), to })
-    : new FolderDestination(to);
+  const destination = await configuredDestination(config);
   return withServers(config, async (transport) => {
     const ids = config.servers.map(({ id }) => id);
     const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
     const logIds = replies.map(({ status }) => status.logId);
-    const summary = await restoreAsTest(destination, logIds).catch(async (error) => {
+    const summary = await restoreAsTest(destination, logIds, config).catch(async (error) => {
       await recordResult(config, transport, restoreTestOf(subject), error);
       throw error;
     });
@@ -52,17 +52,48 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
   });
 }
 
+/** Opens the continuous backup for reading. @throws ExitError, ConfigError */
+export async function configuredDestination(config: ClusterConfig): Promise<Destination> {
+  const { to } = backupConfigOf(config);
+  return isBucket(to) ? bucketOf({ ...readRecovery(recoveryFileOf(config)), to }) : new FolderDestination(to);
+}
+
+/** The total size of those of these objects that the backup has. */
+export function bytesOf(points: RestorePoints, names: readonly string[]): number {
+  return names.reduce((sum, name) => sum + (points.sizeOf(name) ?? 0), 0);
+}
+
+/**
+ * Fails unless `folder` has room for the downloaded restore point and for its restored copy. If a server has its data
+ * on the same disk, some room must remain for it.
+ */
+function requireRoom(folder: string, restorePointBytes: number, config: ClusterConfig): void {
+  const { bavail, bsize } = statfsSync(folder);
+  const needed = 2 * restorePointBytes + (isOnDataDisk(config, folder) ? MIN_FREE_BYTES : 0);
+  if (bavail * bsize >= needed) return;
+  const what = `the restore test needs ${formatBytes(needed)} of free space, and has ${formatBytes(bavail * bsize)}`;
+  throw new ExitError(EXIT.disk, `${path.dirname(folder)}: ${what}; free space, or set TMPDIR to a larger disk`);
+}
+
 /**
  * Restores a backup into a temporary folder.
  * @param logIds the log IDs of the running servers, if any. The backup must match one
+ * @param config the configuration of this host's cluster, if the backup is its own
  */
-async function restoreAsTest(destination: Destination, logIds: readonly string[] = []): Promise<string> {
+async function restoreAsTest(
+  destination: Destination,
+  logIds: readonly string[] = [],
+  config?: ClusterConfig,
+): Promise<string> {
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
   const options = { progress: showProgress, warn: fail, logIds };
-  if (!(destination instanceof FolderDestination)) await readSetup(await RestorePoints.open(destination), options);
+  const points = await RestorePoints.open(destination);
+  if (!(destination instanceof FolderDestination)) await readSetup(points, options);
   const restoreInto = async (folder: string) => {
+    const chosen = config && (await chooseRestorePoint(points, options));
+    if (chosen) requireRoom(folder, bytesOf(points, objectsOf(chosen.manifest, chosen.index)), config);
     const dataDir = path.join(folder, 'server');
     const restored = await withSource(destination, options, (from) => {
       if (logIds.length > 0 && !logIds.includes(from.label()?.logId ?? ''))

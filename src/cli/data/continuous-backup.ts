@@ -117,7 +117,11 @@ function mayPrune(health: Health): boolean {
  * Whether this host should run the scheduled backup. Only one host writes to a bucket: that of the first follower,
  * because the leader is the busiest server. If the last backup failed or is overdue, every host tries.
  */
-async function isDue({ config, subject, local }: Writer, transport: Connecting, health: Health): Promise<boolean> {
+export async function isDue(
+  { config, subject, local }: Writer,
+  transport: Connecting,
+  health: Health,
+): Promise<boolean> {
   const { to, everyMinutes } = backupConfigOf(config);
   const { problem, successAgeMs = 0 } = health[0]?.backups.find((one) => one.subject === subject) ?? {};
   if (!isBucket(to) || problem || successAgeMs > 2 * everyMinutes * 60_000) return true;

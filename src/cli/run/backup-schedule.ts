@@ -1,9 +1,18 @@
-/** Starts a backup at each interval, in a process of its own, so that it can neither delay nor crash the chat. */
+/**
+ * Starts the backups and their restore tests, each in a process of its own, so that they can neither delay nor crash
+ * the chat, nor hold up each other.
+ */
+import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { constants, setPriority } from 'node:os';
+import { existsSync } from 'node:fs';
+import { lstat, readdir, rm } from 'node:fs/promises';
+import { constants, setPriority, tmpdir } from 'node:os';
+import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
+import { errorCode } from '../../lib/files';
+import { formatDuration } from '../../lib/format';
 import { logOf } from '../../lib/log';
 import { systemTimers, type Timers } from '../../lib/machine';
 import { type CommandLine, spawnBound } from '../common/supervise';
@@ -14,7 +23,15 @@ const POLL_MS = 500;
  * A backup process is killed after this time, because it may hang on a network share. The next backup reuses the objects that it has
  * already written.
  */
-const DEADLINE_MS = 3_600_000;
+const BACKUP = { name: 'backup', deadlineMs: 3_600_000 };
+/** A restore test reads the whole chat, and cannot resume, so it gets much longer. */
+const RESTORE_TEST = { name: 'restore test', deadlineMs: 12 * 3_600_000 };
+/**
+ * A host asks the log whether a restore test is due after every few backups, and at least twice an hour. It does not ask
+ * at its start, because `synod deploy` may still be restarting the other hosts.
+ */
+const BACKUPS_PER_TEST_POLL = 6;
+const MAX_TEST_POLL_MINUTES = 30;
 
 const log = logOf('synod');
 
@@ -45,20 +62,63 @@ export async function keepBackingUp(
   }
 }
 
-/** Runs one backup at low priority, and resolves when its process has exited. */
-export async function runBackup(commandLine: CommandLine, variables: NodeJS.ProcessEnv, timers: Timers): Promise<void> {
+/**
+ * Starts the process that runs the restore test if it is due, again and again. Each process gets its own temporary
+ * folder, which is deleted here, because a process that is killed cannot delete its decrypted copy of the chat.
+ * @param owner distinguishes this `synod run` from others on the machine, and stays the same after a restart
+ */
+export async function keepTestingRestores(
+  configNow: () => BackupConfig | undefined,
+  commandLine: CommandLine,
+  variables: NodeJS.ProcessEnv,
+  owner: string,
+): Promise<never> {
+  const parent = !process.env.TMPDIR && existsSync('/var/tmp') ? '/var/tmp' : tmpdir();
+  const prefix = `synod-restore-test-${createHash('sha256').update(owner).digest('hex').slice(0, 12)}-`;
+  await removeScratch(parent, prefix);
+  for (let lastMs = performance.now(); ; await sleep(POLL_MS)) {
+    const backup = configNow();
+    if (!backup) lastMs = performance.now();
+    const minutes = Math.min(BACKUPS_PER_TEST_POLL * (backup?.everyMinutes ?? Infinity), MAX_TEST_POLL_MINUTES);
+    if (performance.now() < lastMs + minutes * 60_000) continue;
+    const TMPDIR = path.join(parent, prefix + randomUUID());
+    await runBackup(commandLine, { ...variables, TMPDIR }, systemTimers, RESTORE_TEST);
+    await removeScratch(parent, prefix);
+    lastMs = performance.now();
+  }
+}
+
+/** Deletes this user's folders in `parent` whose names start with `prefix`. Other users can create such names too. */
+async function removeScratch(parent: string, prefix: string): Promise<void> {
+  const names = await readdir(parent).catch(() => []);
+  for (const folder of names.filter((name) => name.startsWith(prefix)).map((name) => path.join(parent, name))) {
+    try {
+      if ((await lstat(folder)).uid === process.getuid?.()) await rm(folder, { recursive: true, force: true });
+    } catch (error) {
+      log.warn(`${folder}: cannot be deleted (${errorCode(error)}); delete it, because it may hold a copy of the chat`);
+    }
+  }
+}
+
+/** Runs one backup or restore test at low priority, and resolves when its process has exited. */
+export async function runBackup(
+  commandLine: CommandLine,
+  variables: NodeJS.ProcessEnv,
+  timers: Timers,
+  { name, deadlineMs } = BACKUP,
+): Promise<void> {
   const child = spawnBound(commandLine, 'inherit', variables);
   const { pid } = child;
   if (pid) attempt(() => setPriority(pid, constants.priority.PRIORITY_BELOW_NORMAL));
-  const cancelDeadline = timers.after(DEADLINE_MS, () => {
+  const cancelDeadline = timers.after(deadlineMs, () => {
     log.warn(
-      'the backup has run for an hour, and is being restarted; if this repeats, check the disk or bucket of backup.to',
+      `the ${name} has run for ${formatDuration(deadlineMs)}, and is being stopped; if this repeats, check the disk or bucket of backup.to`,
     );
     child.kill('SIGKILL');
   });
   await once(child, 'exit').then(
-    ([, signal]) => signal && log.warn(`the backup was ended by ${signal}`),
-    (error) => log.warn(`cannot start a backup: ${error.message}`),
+    ([, signal]) => signal && log.warn(`the ${name} was ended by ${signal}`),
+    (error) => log.warn(`cannot start a ${name}: ${error.message}`),
   );
   cancelDeadline();
 }

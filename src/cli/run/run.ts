@@ -26,7 +26,7 @@ import { type CommandLine, Supervised, synod, watchOver } from '../common/superv
 import { hostsIn } from '../hosts/host-folders';
 import { refuseWrongHost } from '../hosts/host-names';
 import { removeStandbyFiles } from '../hosts/standby-file';
-import { keepBackingUp, takeS3Variables } from './backup-schedule';
+import { keepBackingUp, keepTestingRestores, takeS3Variables } from './backup-schedule';
 import { GatewayUser } from './gateway-user';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { REPORTS, type Report } from './monitor';
@@ -141,7 +141,10 @@ class Host {
   private scheduleBackups(variables: NodeJS.ProcessEnv): void {
     const command = synod([...commandOf('backup', { config: this.config.file, log: this.flags.log }), '--scheduled']);
     const wanted = () => (this.isEnding ? undefined : this.backup);
-    void keepBackingUp(wanted, this.gatewayUser?.confine(command, false) ?? command, variables);
+    const confined = this.gatewayUser?.confine(command, false) ?? command;
+    const owner = [this.config.file, ...this.wanted.map(({ name }) => name)].join();
+    void keepBackingUp(wanted, confined, variables);
+    void keepTestingRestores(wanted, [...confined, '--check'], variables, owner);
   }
 
   /**

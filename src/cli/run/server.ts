@@ -33,7 +33,14 @@ import { failure, StorageError } from '../../store/journal/storage';
 import { indexInThread } from '../../store/search/thread';
 import { checkHost, portsUsedBy } from '../../tools/monitor/checkup';
 import { DiskProbe } from '../../tools/monitor/disk';
-import { checkMetrics, outboxMetrics, STARTING, serverHealth, serverMetrics } from '../../tools/monitor/metrics';
+import {
+  backupMetrics,
+  checkMetrics,
+  outboxMetrics,
+  STARTING,
+  serverHealth,
+  serverMetrics,
+} from '../../tools/monitor/metrics';
 import { signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, serverOf, transportOf } from '../common/context';
 import { checkDataFolders, correctOwner, identityOf, noteDiskEvent, withoutOwner } from '../common/folders';
@@ -120,6 +127,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
       metrics: async () => [
         ...serverMetrics(started.figures(), await disk?.space()),
         ...checkMetrics(cluster.checks),
+        ...backupMetrics(started.figures().backups, cluster.checks),
         ...outboxMetrics(started.figures(), started.pagingHealth()?.outbox),
       ],
     });

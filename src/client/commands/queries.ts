@@ -58,10 +58,12 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'cluster',
-    usage: '[acknowledge]',
-    help: 'show the servers, and how many may fail; admins: acknowledge the disk events',
-    action: (verb) =>
-      verb === 'acknowledge' ? post({ type: 'acknowledge-incidents' }) : sendQuery({ type: 'cluster' }),
+    usage: '[acknowledge|backups]',
+    help: 'show the servers, and how many may fail; admins: acknowledge the disk events, or show the backups',
+    action: (verb) => {
+      if (verb === 'backups') return queryRows('backups', {});
+      return verb === 'acknowledge' ? post({ type: 'acknowledge-incidents' }) : sendQuery({ type: 'cluster' });
+    },
     json: jsonForm('cluster', {}, () => sendQuery({ type: 'cluster' })),
   },
   {

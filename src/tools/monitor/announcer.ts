@@ -53,12 +53,15 @@ export class Announcer {
    * @returns the announcements that are due. They are returned again until they appear in `notices`
    */
   onChecks(
-    checks: readonly Check[],
+    results: readonly Check[],
     notices: readonly HealthNotice[],
     health: string,
     nowMs: number,
     paging: PagingHealth | undefined,
   ): readonly AnnounceAlerts[] {
+    const announced = notices.flatMap((notice) => notice.announced.map(({ name }) => name));
+    // An expected failure opens no notice, but keeps one open.
+    const checks = results.filter(({ name, isExpected }) => !isExpected || announced.includes(name));
     const failing = checks.filter(fails);
     this.recent = [...this.recent, new Set(failing.map(({ name }) => name))].slice(-WINDOW_MS / CHECK_MS);
     const open = notices.filter(({ announced }) => announced.length > 0);

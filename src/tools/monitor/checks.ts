@@ -7,6 +7,7 @@ import type { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-h
 import type { CoverageGap } from '../../chat/values/coverage';
 import { adviceOn, DISK_EVENT_KINDS, type DiskEvent } from '../../chat/values/disk-events';
 import { areOtherLogs, hasLogId } from '../../chat/values/log-id';
+import { restoreTestIn } from '../../chat/values/restore-test';
 import {
   type BackupConfig,
   type ClusterConfig,
@@ -22,7 +23,7 @@ import { type Finding, ok, problem, type Verdict, warning } from './findings';
 
 /** A disk with less than this share free gets a warning. It is a problem if the free space is also below `MIN_FREE_BYTES`. */
 const LOW_SHARE = 0.1;
-const MIN_FREE_BYTES = 1024 ** 3;
+export const MIN_FREE_BYTES = 1024 ** 3;
 /**
  * A certificate gets a warning when less than this time, and less than this share of its lifetime, remain. Automatic renewal (ACME)
  * happens with a third left, so it is overdue by then. A number of days alone would not suit certificates that last only hours.
@@ -32,6 +33,8 @@ const SOON_SHARE = 1 / 5;
 /** A continuous backup is overdue after this many of its intervals without a success, plus `SLOW_RUN_MS` in case a backup is just slow. */
 const MISSED_BACKUPS = 3;
 const SLOW_RUN_MS = 60_000;
+/** A restore test that is due has this long to start, once its host runs and its backup succeeds. */
+const TEST_START_MS = 3_600_000;
 
 /** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
 export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
@@ -82,6 +85,8 @@ export interface Check extends Finding {
   readonly name: string;
   /** The host of the checked process, if that is a voting server, a balancer or a gateway. */
   readonly host?: string;
+  /** Set if the check fails for a reason that should end by itself soon. The admins get no health notice for it yet. */
+  readonly isExpected?: boolean;
 }
 
 /**
@@ -348,7 +353,7 @@ function ofBackups(report: ClusterReport, config: ClusterConfig): readonly Check
     for (const { id, uptimeMs } of answered(report.servers).toSorted((a, b) => a.uptimeMs - b.uptimeMs)) {
       const subject = backupSubjectOf(backup, hostOfServer(config, id));
       verdicts.set(`the backup to ${subject}`, ofContinuous(subject, healthOf(subject), backup, uptimeMs));
-      verdicts.set(restoreTestOf(subject), ofRestoreTest(subject, healthOf(restoreTestOf(subject))));
+      verdicts.set(restoreTestOf(subject), ofRestoreTest(subject, report.backups, uptimeMs));
     }
   } else {
     verdicts.set('backup', ofFullBackup(newest, healthOf(FULL_BACKUP), maxBackupAgeHours));
@@ -376,11 +381,19 @@ function ofFullBackup({ backup }: ServerStatus, health: BackupHealth | undefined
   return backup.ageMs < maxAgeHours * 3_600_000 ? ok(text) : warning(text, SET_BACKUP);
 }
 
-function ofRestoreTest(subject: string, health: BackupHealth | undefined): Verdict {
-  const ageMs = health?.successAgeMs;
+function ofRestoreTest(subject: string, backups: readonly BackupHealth[], uptimeMs: number) {
+  const { result, problem: failure, successAgeMs: ageMs, isRunning } = restoreTestIn(backups, subject);
   const last = ageMs === undefined ? 'has not succeeded yet' : `last succeeded ${formatDuration(ageMs)} ago`;
   const text = `synod backup --check of ${subject} ${last}`;
-  return health?.problem ? warning(`${text}, and its last run failed`, health.problem) : ok(text);
+  if (result === 'passed') return ok(text);
+  if (result === 'failed') return warning(`${text}, and its last run failed`, failure);
+  const backup = backups.find((one) => one.subject === subject);
+  const waitedMs = backup?.problem === '' ? Math.min(backup.streakMs ?? uptimeMs, uptimeMs) : 0;
+  const isExpected = isRunning || waitedMs < TEST_START_MS;
+  const advice = isExpected
+    ? 'wait: synod run tests the restore within an hour of a successful backup, and then once a week'
+    : 'synod run should test the restore once a week; read its log, and run synod backup --check';
+  return { ...warning(isRunning ? `${text}, and is running` : text, advice), isExpected };
 }
 
 // ---- Paging ---------------------------------------------------------------------------------------------------------

@@ -1,5 +1,7 @@
 /** Builds the metrics and health status of servers, balancers and gateways from statistics that they already keep. */
 import type { BalancerFigures } from '../../balancer/core';
+import { type BackupHealth, restoreTestOf } from '../../chat/values/backup-report';
+import { restoreTestIn } from '../../chat/values/restore-test';
 import { votes } from '../../client/text/cluster';
 import type { Durations } from '../../lib/durations';
 import { SERVER_STATES } from '../../protocol/wire/client';
@@ -100,6 +102,30 @@ export function checkMetrics(checks: readonly Check[]): readonly Metric[] {
     value: LEVELS.indexOf(level),
   }));
   return [gauge('check', 'A check of synod status, as this server sees it. 0: ok, 1: warning, 2: problem', samples)];
+}
+
+/** The metrics of the continuous backups that are configured, which are those whose restore test has a check. */
+export function backupMetrics(backups: readonly BackupHealth[], checks: readonly Check[]): readonly Metric[] {
+  const configured = backups.filter(({ subject }) => checks.some(({ name }) => name === restoreTestOf(subject)));
+  const samples = (read: (backup: BackupHealth) => number | undefined, divisor = 1) =>
+    configured.flatMap((backup) => {
+      const value = read(backup);
+      return value === undefined ? [] : { labels: { backup: backup.subject }, value: value / divisor };
+    });
+  const ages = samples(({ successAgeMs }) => successAgeMs, 1000);
+  const sizes = samples(({ bytes }) => bytes);
+  const results = samples(({ subject }) => Number(restoreTestIn(backups, subject).result === 'passed'));
+  const testAges = samples(({ subject }) => restoreTestIn(backups, subject).successAgeMs, 1000);
+  return [
+    gauge('backup_age_seconds', 'Time since the continuous backup last succeeded', ages),
+    gauge('backup_size_bytes', 'Size of the continuous backup', sizes),
+    gauge(
+      'restore_test_passed',
+      '1 if the last restore test passed; 0 if it failed, is overdue, or never ran',
+      results,
+    ),
+    gauge('restore_test_age_seconds', 'Time since the restore test last passed', testAges),
+  ];
 }
 
 /**

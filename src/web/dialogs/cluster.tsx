@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { dateTimeOf } from '#local-times';
+import { backupFacts } from '../../chat/features/alerts/health-notices';
 import { shownDiskEvents } from '../../chat/values/disk-events';
 import { AUDIT_ROOM } from '../../chat/values/names';
 import { healthFacts, votes } from '../../client/text/cluster';
@@ -43,7 +44,8 @@ export function useHealth() {
 
 export function Servers() {
   const { cluster, notices, summary, refusal, hasBackup } = useHealth();
-  const { requests } = useDialogContext().chat;
+  const { requests, model } = useDialogContext().chat;
+  const { rows: backups = [] } = useRows('backups', {});
   if (!summary) return <Placeholder refusal={refusal} />;
   const { servers, server: connectedTo } = cluster;
   const diskEvents = shownDiskEvents([{ alerts: notices }]);
@@ -58,6 +60,14 @@ export function Servers() {
       <DialogHeader {...summary} />
       <Group hint="Whoever runs the servers makes backups, with the command “synod backup”.">
         {!hasBackup && <Entry picture={<Tile icon="alert" health="degraded" />} title="No backup has been made yet" />}
+        {backups.map((backup) => (
+          <Entry
+            key={backup.subject}
+            picture={<Tile icon="server" health={backup.test === 'passed' ? 'healthy' : 'degraded'} />}
+            title={`Backup to ${backup.subject}`}
+            detail={facts(...backupFacts(backup, (time) => relative(time, model.time)))}
+          />
+        ))}
         {notices.length === 0 && <p class="nothing">No health notices about hosts, disks, certificates or paging.</p>}
         {notices.map((text) => (
           <Entry key={text} picture={<Tile icon="alert" health="degraded" />} title={text} />

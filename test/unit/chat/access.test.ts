@@ -280,6 +280,7 @@ const QUERIES = `
   additions          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   invitation-effect  .P.     .P.    .P.      ...      ...   .P.  ...   ...    ...      ...    ...     ...
   health             yes      .      .        .        .     .    .     .      .        .      .       .
+  backups            yes      .      .        .        .     .    .     .      .        .      .       .
   permissions        yes      .      .        .        .     .    .     .      .        .      .       .
   recovery-effect    yes      .      .        .        .     .    .     .      .        .      .       .
   waiting-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
@@ -1101,6 +1102,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'join-links':
     case 'removal-effect':
     case 'health':
+    case 'backups':
     case 'notification-channels':
     case 'pagers':
     case 'channel-problems':

@@ -199,6 +199,7 @@ test('a failed backup keeps the time of its last success, and when too many back
     isOnDataDisk: false,
     succeededAt: 1000,
     successAgeMs: 1000 * (MAX_BACKUP_SUBJECTS + 1),
+    streakMs: 1000,
   });
 });
 

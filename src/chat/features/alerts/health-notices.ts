@@ -3,9 +3,10 @@
  * what to say (tools/monitor/announcer.ts). The log records it, so that no later leader says it again.
  */
 
-import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../../lib/schema';
+import { formatBytes } from '../../../lib/format';
+import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
-import { feature, query } from '../../rules/feature';
+import { feature, listed, query } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import { onlyAdminsMay } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
@@ -15,11 +16,14 @@ import {
   type BackupHealth,
   type BackupReport,
   FIGURE_FIELDS,
+  isContinuous,
   MAX_BACKUP_SUBJECTS,
   REPORT_FIELDS,
 } from '../../values/backup-report';
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { formatDiskEvent } from '../../values/disk-events';
+import { DAY_MS } from '../../values/limits';
+import { restoreTestIn, TEST_RESULTS } from '../../values/restore-test';
 import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
 import { openDiskEvents } from './disk-events';
@@ -80,7 +84,7 @@ const BackupReports = table('backupReports', {
 
 /** The figures of the backups in `BackupReports`. They have their own table, because 0.5.0 could not read longer rows. */
 const BackupFigures = table('backupFigures', {
-  row: record({ subject: REPORT_FIELDS.subject, ...FIGURE_FIELDS }),
+  row: record({ subject: REPORT_FIELDS.subject, ...FIGURE_FIELDS, streakAt: count }),
   key: ({ subject }) => subject,
   bounds: () => ({ rows: MAX_BACKUP_SUBJECTS }),
   since: VERSION_0_6,
@@ -118,12 +122,13 @@ export function applyBackupReport(state: ChatState, report: BackupReport): void 
     figures.delete(oldest.subject);
   }
   const succeededAt = problem === '' ? at : (reports.get(subject)?.succeededAt ?? 0);
+  const hasTurned = (problem === '') !== (reports.get(subject)?.problem === '');
   reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
   if (!state.isEnabled(VERSION_0_6)) return;
   const before = figures.get(subject);
   const { pointMs = before?.pointMs, bytes = before?.bytes } = report;
   const keyMs = Math.max(report.keyMs ?? 0, before?.keyMs ?? 0) || undefined;
-  figures.put({ subject, pointMs, bytes, keyMs });
+  figures.put({ subject, pointMs, bytes, keyMs, streakAt: before && !hasTurned ? before.streakAt : at });
 }
 
 /** Forgets the newest restore points and their keys. A restored cluster may write to another backup, with another key. */
@@ -137,8 +142,9 @@ export function backupHealthOf(state: ChatState, now: number): readonly BackupHe
   const reports = state.table(BackupReports).rows();
   return reports.map(({ subject, problem, isOnDataDisk, succeededAt }) => {
     const successAgeMs = succeededAt ? Math.max(0, now - succeededAt) : undefined;
-    const { pointMs, bytes, keyMs } = state.table(BackupFigures).get(subject) ?? {};
-    return { subject, problem, isOnDataDisk, successAgeMs, succeededAt, pointMs, bytes, keyMs };
+    const { pointMs, bytes, keyMs, streakAt } = state.table(BackupFigures).get(subject) ?? {};
+    const streakMs = streakAt === undefined ? undefined : Math.max(0, now - streakAt);
+    return { subject, problem, isOnDataDisk, successAgeMs, succeededAt, pointMs, bytes, keyMs, streakMs };
   });
 }
 
@@ -176,7 +182,46 @@ const health = query('health', {
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
 });
 
+const BACKUP_ROW = { subject: text, time: count, bytes: count, test: oneOf(TEST_RESULTS), testTime: count };
+
+const backups = query('backups', {
+  summary:
+    'the continuous backups: the `time` of the last success, the size, and the result of the restore test with the time of its last success. 0 means never or unknown; for admins',
+  since: VERSION_0_6,
+  row: BACKUP_ROW,
+  answer: ({ state, actor }) => {
+    if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');
+    const all = backupHealthOf(state, state.monotonicTime);
+    const timeOf = (ageMs: number | undefined) => (ageMs === undefined ? 0 : Math.max(0, state.time - ageMs));
+    // The log does not know the configuration, so a backup that has stopped reporting counts as no longer in use.
+    const reports = state.table(BackupReports).rows().filter(isContinuous);
+    const inUse = reports.filter(({ at }) => reports.every((other) => other.at - at < DAY_MS));
+    return all
+      .filter(({ subject }) => inUse.some((one) => one.subject === subject))
+      .map(({ subject, successAgeMs, bytes = 0 }) => {
+        const test = restoreTestIn(all, subject);
+        return { subject, time: timeOf(successAgeMs), bytes, test: test.result, testTime: timeOf(test.successAgeMs) };
+      });
+  },
+  format: (rows, _, dateOf) =>
+    listed('backups', rows, (row) => `${row.subject}: ${backupFacts(row, (time) => dateOf(time, true)).join('; ')}`),
+});
+
+/** Describes a row of the query `backups`. */
+export function backupFacts(
+  { time, bytes, test, testTime }: ValuesOf<typeof BACKUP_ROW>,
+  when: (time: number) => string,
+): readonly string[] {
+  const result = test === 'none' ? 'not tested yet' : `restore test ${test}`;
+  const lastPassed = testTime ? `${test === 'passed' ? '' : ', last passed'} ${when(testTime)}` : '';
+  return [
+    time ? `backed up ${when(time)}` : 'no backup yet',
+    ...(bytes ? [formatBytes(bytes)] : []),
+    result + lastPassed,
+  ];
+}
+
 export const healthNotices = feature({
-  queries: [health],
+  queries: [health, backups],
   tables: [HealthNotices, LastBackup, BackupReports, BackupFigures],
 });

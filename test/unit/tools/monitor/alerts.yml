@@ -142,6 +142,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'synod_check{job="synod", instance="a", subject="backup", name="the restore test of /a"}', values: 1x130 }
+      - { series: 'synod_check{job="synod", instance="a", subject="backup", name="the restore test of /b"}', values: 1x60 0x70 }
+    alert_rule_test:
+      - { alertname: SynodCheckFails, eval_time: 60m }
+      - { alertname: SynodRestoreNotProven, eval_time: 60m }
+      - alertname: SynodRestoreNotProven
+        eval_time: 125m
+        exp_alerts:
+          - exp_labels: { job: synod, name: the restore test of /a, severity: warning }
+            exp_annotations: { summary: "synod: the restore test of /a has failed, is overdue, or has never run. synod status says why, and what to do." }
+
+  - interval: 1m
+    input_series:
       - { series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 7"}', values: 2x30 }
       - { series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 8"}', values: 1x30 }
       - { series: 'synod_check{job="synod", instance="a", subject="servers", name="server 3"}', values: 2x30 }

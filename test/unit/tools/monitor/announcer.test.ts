@@ -1,5 +1,6 @@
 import { HealthNotices } from '../../../../src/chat/features/alerts/health-notices';
 import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
+import type { ClusterConfig } from '../../../../src/config/schema';
 import { randomInt, seededRandom } from '../../../../src/lib/prng';
 import { PagingHealthCache } from '../../../../src/server/reports/paging-health';
 import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
@@ -47,9 +48,9 @@ class Watch {
   }
 
   /** Lets time pass while the cluster is in the state `found`, and returns the messages that the admin gets meanwhile. */
-  during(ms: number, found: ClusterReport): readonly string[] {
+  during(ms: number, found: ClusterReport, config?: Partial<ClusterConfig>): readonly string[] {
     const { world } = this;
-    const checks = checked(found);
+    const checks = checked(found, config);
     const before = this.messages.length;
     for (const end = world.timeMs + ms; world.timeMs < end; world.timeMs += CHECK_MS) {
       const { state, timeMs } = world;
@@ -320,4 +321,14 @@ describe('paging for a problem', () => {
     watch.world.apply({ type: 'version', version: VERSION_0_6 });
     expect(watch.pagedDuring(1, withFree(0.5))).toEqual(ADMINS);
   });
+});
+
+test('the admins are told of a restore test that has not run only after an hour, and a restart does not resolve that', () => {
+  const watch = new Watch();
+  const backup = { subject: 's3://chat', problem: '', isOnDataDisk: false, successAgeMs: 1, succeededAt: 1 };
+  const config = { backup: { to: backup.subject, everyMinutes: 5, keepDays: 7 } };
+  const upFor = (uptimeMs: number) => ({ ...withAll({ uptimeMs }), backups: [backup] });
+  expect(watch.during(10 * MINUTE_MS, upFor(59 * MINUTE_MS), config)).toEqual([]);
+  expect(watch.during(10 * MINUTE_MS, upFor(60 * MINUTE_MS), config)).toHaveLength(1);
+  expect(watch.during(10 * MINUTE_MS, upFor(1), config)).toEqual([]);
 });

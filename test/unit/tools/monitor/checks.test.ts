@@ -1,8 +1,9 @@
 import { type BackupHealth, FULL_BACKUP, restoreTestOf } from '../../../../src/chat/values/backup-report';
+import { progressOf } from '../../../../src/chat/values/restore-test';
 import { checkLine } from '../../../../src/cli/maintain/status';
 import type { BalancerReport, ClusterReport } from '../../../../src/tools/monitor/checks';
 import { fails } from '../../../../src/tools/monitor/findings';
-import { checkMetrics } from '../../../../src/tools/monitor/metrics';
+import { backupMetrics, checkMetrics } from '../../../../src/tools/monitor/metrics';
 import {
   CHAT,
   CONFIG,
@@ -152,11 +153,49 @@ test.each<[string, readonly BackupHealth[], readonly string[]]>([
 ])(
   'the health checks warn about a continuous backup that is missing, old, failing or on the data disk (target: %s, reports: %j, warnings: %j)',
   (to, backups, warnings) => {
-    const found = { ...withAll({ uptimeMs: DAY_MS }), backups };
+    const tests = [to, ...backups.map(({ subject }) => subject)].map((one) => ({
+      ...SUCCESS,
+      subject: restoreTestOf(one),
+    }));
+    const found = { ...withAll({ uptimeMs: DAY_MS }), backups: [...backups, ...tests] };
     const backup = { to, everyMinutes: 5, keepDays: 7 };
     expect(failing(found, { backup })).toEqual(warnings.map((text) => `warning: ${text}`));
   },
 );
+
+describe('the restore test', () => {
+  const backup = { to: 's3://chat', everyMinutes: 5, keepDays: 7 };
+  const BACKUP = { ...SUCCESS, streakMs: DAY_MS, bytes: 4096 };
+  const OLD = { ...SUCCESS, subject: restoreTestOf(backup.to), successAgeMs: 9 * DAY_MS };
+  const RUNNING = { ...SUCCESS, subject: progressOf(backup.to) };
+  const NEVER = 'has not succeeded yet';
+
+  test.each<[string, readonly BackupHealth[], number, string, boolean]>([
+    ['has never run', [BACKUP], DAY_MS, NEVER, false],
+    ['is overdue', [BACKUP, OLD], DAY_MS, 'last succeeded 9 days ago', false],
+    ['was killed', [BACKUP, { ...RUNNING, successAgeMs: DAY_MS }], 1, `${NEVER}, and its last run failed`, false],
+    ['waits for the first backup', [], DAY_MS, NEVER, true],
+    ['has not run in the minute since the first backup', [{ ...BACKUP, streakMs: 60_000 }], DAY_MS, NEVER, true],
+    ['is overdue on hosts that have just started', [BACKUP, OLD], 1, 'last succeeded 9 days ago', true],
+    ['is running for the first time', [BACKUP, RUNNING], DAY_MS, `${NEVER}, and is running`, true],
+  ])('is a warning if it %s', (_, backups, uptimeMs, text, isExpected) => {
+    const check = checked({ ...withAll({ uptimeMs }), backups }, { backup }).find(({ name }) => name === OLD.subject);
+    expect(check).toMatchObject({ level: 'warning', text: `synod backup --check of s3://chat ${text}` });
+    expect(check?.isExpected === true).toBe(isExpected);
+  });
+
+  test("is in the metrics with the backup's age and size, unlike a backup that is no longer configured", () => {
+    const backups = [BACKUP, OLD, { ...BACKUP, subject: 's3://former' }];
+    const metrics = backupMetrics(backups, checked(report({ backups }), { backup }));
+    const of = (value: number) => [{ labels: { backup: 's3://chat' }, value }];
+    expect(Object.fromEntries(metrics.map(({ name, values }) => [name, values]))).toEqual({
+      synod_backup_age_seconds: of(1),
+      synod_backup_size_bytes: of(4096),
+      synod_restore_test_passed: of(0),
+      synod_restore_test_age_seconds: of(9 * 86_400),
+    });
+  });
+});
 
 test('a dead server is reported once, not again for each balancer that cannot reach it', () => {
   const found = withBalancer({ ...SERVING, connected: [1, 2] }, WITHOUT_NODE_3);
