@@ -1,5 +1,7 @@
 /** Tests what members and admins do besides chatting, using only the web app's buttons. Adding devices is in web.test.ts. */
 
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
 import { unzipped } from '../support/harness/files';
@@ -43,6 +45,15 @@ async function confirm(page: Page, name: string, prompt: RegExp): Promise<void> 
 async function choosePrivateRoom(page: Page, label: string): Promise<void> {
   expect(await page.getByLabel(label).inputValue()).toBe('');
   await page.getByLabel(label).selectOption('launch-plan');
+}
+
+/** Adds a restore point to a continuous backup, and tests it. */
+async function backUpContinuously(): Promise<void> {
+  const config = path.join(path.dirname(cluster.config), 'with-backup.json');
+  const backup = { to: path.join(cluster.folder, 'continuous') };
+  writeFileSync(config, JSON.stringify({ ...JSON.parse(readFileSync(cluster.config, 'utf8')), backup }));
+  for (const flags of [[], ['--check']])
+    expect(await synod(['backup', ...flags, '--config', config])).toMatchObject({ status: 0 });
 }
 
 async function close(page: Page): Promise<void> {
@@ -209,6 +220,11 @@ testPage(
     await cleo.command('/profile name Cleo Park');
     await press(olga, 'Administration');
     await says(olga, 'Last backup: never');
+    await press(olga, /Last backup: never/);
+    await backUpContinuously();
+    await says(olga, /backed up .* restore test passed/i);
+    await inspect(olga, 'backups');
+    await press(olga, 'Back');
     await olga.getByLabel('Who can delete history').selectOption('moderators');
     await inspect(olga, 'admin');
     await press(olga, /^Audit log/);

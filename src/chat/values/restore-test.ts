@@ -1,7 +1,9 @@
 /**
- * The state of a continuous backup's weekly restore test (ADR 107). It follows from the reports in the log alone, so
+ * The state of a continuous backup's weekly restore test. It follows from the reports in the log alone, so
  * that restarts do not reset it, and all hosts agree on it.
  */
+import { formatBytes } from '../../lib/format';
+import { count, oneOf, text, type ValuesOf } from '../../lib/schema';
 import { type BackupHealth, restoreTestOf } from './backup-report';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './limits';
 
@@ -19,7 +21,7 @@ const RETRY_SHARE = 3 / 4;
 export const INTERRUPTED =
   'the test was interrupted, or ran out of time or memory; read the log of synod run, and run synod backup --check';
 
-export const TEST_RESULTS = ['none', 'passed', 'overdue', 'failed'] as const;
+const TEST_RESULTS = ['none', 'passed', 'overdue', 'failed'] as const;
 
 /** The subject under which a scheduled restore test reports that it is running. */
 export function progressOf(subject: string): string {
@@ -41,4 +43,21 @@ export function restoreTestIn(backups: readonly BackupHealth[], subject: string)
   const ofAge = successAgeMs === undefined ? 'none' : ageMs < OVERDUE_MS ? 'passed' : 'overdue';
   const result: (typeof TEST_RESULTS)[number] = problem ? 'failed' : ofAge;
   return { result, problem, successAgeMs, isRunning, isDue, isRetry: recorded !== '' };
+}
+
+/** A row of the query `backups`. */
+export const BACKUP_ROW = { subject: text, time: count, bytes: count, test: oneOf(TEST_RESULTS), testTime: count };
+
+/** Describes a backup for admins. @param when formats a time */
+export function backupFacts(
+  { time, bytes, test, testTime }: ValuesOf<typeof BACKUP_ROW>,
+  when: (time: number) => string,
+): readonly string[] {
+  const result = test === 'none' ? 'not tested yet' : `restore test ${test}`;
+  const lastPassed = testTime ? `${test === 'passed' ? '' : ', last passed'} ${when(testTime)}` : '';
+  return [
+    time ? `backed up ${when(time)}` : 'no backup yet',
+    ...(bytes ? [formatBytes(bytes)] : []),
+    result + lastPassed,
+  ];
 }

@@ -2,9 +2,9 @@
 
 import { useState } from 'preact/hooks';
 import { dateTimeOf } from '#local-times';
-import { backupFacts } from '../../chat/features/alerts/health-notices';
 import { shownDiskEvents } from '../../chat/values/disk-events';
 import { AUDIT_ROOM } from '../../chat/values/names';
+import { backupFacts } from '../../chat/values/restore-test';
 import { healthFacts, votes } from '../../client/text/cluster';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';

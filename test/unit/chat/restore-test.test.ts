@@ -1,8 +1,14 @@
-import { backupFacts, backupHealthOf } from '../../../src/chat/features/alerts/health-notices';
+import { backupHealthOf } from '../../../src/chat/features/alerts/health-notices';
 import { restoreTestOf } from '../../../src/chat/values/backup-report';
 import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
-import { INTERRUPTED, PROGRESS_MS, progressOf, restoreTestIn } from '../../../src/chat/values/restore-test';
+import {
+  backupFacts,
+  INTERRUPTED,
+  PROGRESS_MS,
+  progressOf,
+  restoreTestIn,
+} from '../../../src/chat/values/restore-test';
 import { keyFor } from '../../support/people';
 import { runQuery } from './queries';
 import { ALICE, BOB, restored, World } from './world';

@@ -3,8 +3,7 @@
  * what to say (tools/monitor/announcer.ts). The log records it, so that no later leader says it again.
  */
 
-import { formatBytes } from '../../../lib/format';
-import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../../lib/schema';
+import { count, flag, listOf, type Of, record, text, textTo, typed } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { feature, listed, query } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
@@ -23,7 +22,7 @@ import {
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { formatDiskEvent } from '../../values/disk-events';
 import { DAY_MS } from '../../values/limits';
-import { restoreTestIn, TEST_RESULTS } from '../../values/restore-test';
+import { BACKUP_ROW, backupFacts, restoreTestIn } from '../../values/restore-test';
 import { shorten } from '../../values/text';
 import { alertAdmins } from './admin-alerts';
 import { openDiskEvents } from './disk-events';
@@ -182,8 +181,6 @@ const health = query('health', {
     rows.flatMap((row) => [`last backup: ${row.lastBackup ? dateOf(row.lastBackup) : 'never'}`, ...row.alerts]),
 });
 
-const BACKUP_ROW = { subject: text, time: count, bytes: count, test: oneOf(TEST_RESULTS), testTime: count };
-
 const backups = query('backups', {
   summary:
     'the continuous backups: the `time` of the last success, the size, and the result of the restore test with the time of its last success. 0 means never or unknown; for admins',
@@ -206,20 +203,6 @@ const backups = query('backups', {
   format: (rows, _, dateOf) =>
     listed('backups', rows, (row) => `${row.subject}: ${backupFacts(row, (time) => dateOf(time, true)).join('; ')}`),
 });
-
-/** Describes a row of the query `backups`. */
-export function backupFacts(
-  { time, bytes, test, testTime }: ValuesOf<typeof BACKUP_ROW>,
-  when: (time: number) => string,
-): readonly string[] {
-  const result = test === 'none' ? 'not tested yet' : `restore test ${test}`;
-  const lastPassed = testTime ? `${test === 'passed' ? '' : ', last passed'} ${when(testTime)}` : '';
-  return [
-    time ? `backed up ${when(time)}` : 'no backup yet',
-    ...(bytes ? [formatBytes(bytes)] : []),
-    result + lastPassed,
-  ];
-}
 
 export const healthNotices = feature({
   queries: [health, backups],
