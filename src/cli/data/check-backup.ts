@@ -10,9 +10,9 @@ import { formatBytes } from '../../lib/format';
 import { loadStored } from '../../store/data-folder/load';
 import { openStorage } from '../../store/journal/server-storage';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
-import { chooseRestorePoint, withScratch } from '../../tools/backup/reading';
+import { withScratch } from '../../tools/backup/reading';
 import { restoreBackup } from '../../tools/backup/restore';
-import { objectsOf, RestorePoints } from '../../tools/backup/restore-points';
+import { type Complete, RestorePoints } from '../../tools/backup/restore-points';
 import { MIN_FREE_BYTES } from '../../tools/monitor/checks';
 import { bucketOf, destinationAt, withSource } from '../common/backup-source';
 import type { ConfigFlags } from '../common/context';
@@ -20,8 +20,8 @@ import { showProgress } from '../common/progress';
 import { requestFrom } from '../common/server-requests';
 import { readSetup } from '../hosts/recovery';
 import { contentOf } from './backup';
-import { isOnDataDisk, recordResult, recordSuccess, withServers } from './backup-reports';
-import { backupConfigOf, writerOf } from './continuous-backup';
+import { healthOf, isOnDataDisk, recordResult, recordSuccess, withServers } from './backup-reports';
+import { backupConfigOf, lossIn, writerOf } from './continuous-backup';
 
 const IDENTITY = { cluster: 'check', server: 1, members: [1] };
 
@@ -39,7 +39,16 @@ export async function checkBackup(source: string | undefined, flags: ConfigFlags
     const ids = config.servers.map(({ id }) => id);
     const replies = await requestFrom(config, transport, ids, { type: 'StatusRequest' }, 'StatusReply');
     const logIds = replies.map(({ status }) => status.logId);
-    const summary = await restoreAsTest(destination, logIds, config).catch(async (error) => {
+    const test = async () => {
+      const reports = (await healthOf(config, transport)).flatMap(({ backups }) => backups);
+      const recorded = reports.filter((one) => one.subject === subject);
+      const points = await RestorePoints.open(destination);
+      const loss = await lossIn(points, recorded);
+      if (loss) throw loss;
+      await requireRoom(points, config);
+      return restoreAsTest(destination, logIds);
+    };
+    const summary = await test().catch(async (error) => {
       await recordResult(config, transport, restoreTestOf(subject), error);
       throw error;
     });
@@ -58,42 +67,40 @@ export async function configuredDestination(config: ClusterConfig): Promise<Dest
   return isBucket(to) ? bucketOf({ ...readRecovery(recoveryFileOf(config)), to }) : new FolderDestination(to);
 }
 
-/** The total size of those of these objects that the backup has. */
-export function bytesOf(points: RestorePoints, names: readonly string[]): number {
-  return names.reduce((sum, name) => sum + (points.sizeOf(name) ?? 0), 0);
+/** The size of the chat in a restore point; 0 if it was written with an older recovery key. */
+export function bytesOf(points: RestorePoints, { manifest, index: { snapshot, files } }: Complete): number {
+  const names = new Set([...files, ...manifest.rounds, ...(snapshot ? [snapshot.name] : [])]);
+  return [...names].reduce((sum, name) => sum + (points.sizeOf(name) ?? 0), 0);
 }
 
 /**
- * Fails unless `folder` has room for the downloaded restore point and for its restored copy. If a server has its data
- * on the same disk, some room must remain for it.
+ * Fails unless there is room for the newest restore point and for its restored copy. If a server has its data on the
+ * same disk, some room must remain for it.
  */
-function requireRoom(folder: string, restorePointBytes: number, config: ClusterConfig): void {
-  const { bavail, bsize } = statfsSync(folder);
-  const needed = 2 * restorePointBytes + (isOnDataDisk(config, folder) ? MIN_FREE_BYTES : 0);
-  if (bavail * bsize >= needed) return;
-  const what = `the restore test needs ${formatBytes(needed)} of free space, and has ${formatBytes(bavail * bsize)}`;
-  throw new ExitError(EXIT.disk, `${path.dirname(folder)}: ${what}; free space, or set TMPDIR to a larger disk`);
+async function requireRoom(points: RestorePoints, config: ClusterConfig): Promise<void> {
+  const newest = await points.newest();
+  const complete = newest && (await points.ifComplete(newest.point));
+  if (!complete) return;
+  await withScratch(async (folder) => {
+    const { bavail, bsize } = statfsSync(folder);
+    const needed = 2 * bytesOf(points, complete) + (isOnDataDisk(config, folder) ? MIN_FREE_BYTES : 0);
+    if (bavail * bsize >= needed) return;
+    const what = `the restore test needs ${formatBytes(needed)} of free space, and has ${formatBytes(bavail * bsize)}`;
+    throw new ExitError(EXIT.disk, `${path.dirname(folder)}: ${what}; free space, or set TMPDIR to a larger disk`);
+  });
 }
 
 /**
  * Restores a backup into a temporary folder.
  * @param logIds the log IDs of the running servers, if any. The backup must match one
- * @param config the configuration of this host's cluster, if the backup is its own
  */
-async function restoreAsTest(
-  destination: Destination,
-  logIds: readonly string[] = [],
-  config?: ClusterConfig,
-): Promise<string> {
+async function restoreAsTest(destination: Destination, logIds: readonly string[] = []): Promise<string> {
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
   const options = { progress: showProgress, warn: fail, logIds };
-  const points = await RestorePoints.open(destination);
-  if (!(destination instanceof FolderDestination)) await readSetup(points, options);
+  if (!(destination instanceof FolderDestination)) await readSetup(destination, options);
   const restoreInto = async (folder: string) => {
-    const chosen = config && (await chooseRestorePoint(points, options));
-    if (chosen) requireRoom(folder, bytesOf(points, objectsOf(chosen.manifest, chosen.index)), config);
     const dataDir = path.join(folder, 'server');
     const restored = await withSource(destination, options, (from) => {
       if (logIds.length > 0 && !logIds.includes(from.label()?.logId ?? ''))

@@ -1,8 +1,8 @@
 /** `synod backup --list`: shows a backup's restore points. It reads only their manifests and lists of files. */
 
 import { formatBytes } from '../../lib/format';
-import { noRestorePoint } from '../../tools/backup/reading';
-import { DAMAGED, objectsOf, type RestorePoint, RestorePoints } from '../../tools/backup/restore-points';
+import { noRestorePoint, openForReading, timeOf } from '../../tools/backup/reading';
+import { DAMAGED, type RestorePoint, type RestorePoints } from '../../tools/backup/restore-points';
 import { destinationAt, readOptionsOf } from '../common/backup-source';
 import type { ConfigFlags } from '../common/context';
 import { bytesOf, configuredDestination } from './check-backup';
@@ -15,23 +15,27 @@ import { writerOf } from './continuous-backup';
  */
 export async function listBackup(source: string | undefined, flags: ConfigFlags): Promise<string> {
   const destination = source === undefined ? configuredDestination(writerOf(flags).config) : destinationAt(source);
-  const points = await RestorePoints.open(await destination);
-  if (points.all.length === 0) throw noRestorePoint(points, readOptionsOf({}));
+  const options = readOptionsOf({});
+  const points = await openForReading(await destination, options);
+  if (points.all.length === 0) throw noRestorePoint(points, options);
   const lines = [lineOf('time', 'generation', 'round', 'size', 'state')];
   for (const point of points.all) lines.push(await describe(points, point));
   return lines.join('\n');
 }
 
 async function describe(points: RestorePoints, point: RestorePoint): Promise<string> {
-  const time = new Date(point.timeMs).toISOString();
   const manifest = await points.manifestOf(point);
-  if (!manifest) return lineOf(time, '-', '-', '-', 'unreadable: it is damaged, or needs another recovery file');
-  const index = await points.indexOf(manifest);
-  const names = objectsOf(manifest, index);
-  const isComplete = index !== undefined && names.every((name) => points.has(name));
-  const ofFiles = names.some((name) => name.endsWith(DAMAGED)) ? 'has placeholders for lost messages' : 'complete';
-  const state = isComplete ? ofFiles : 'incomplete: objects are missing';
-  return lineOf(time, `${manifest.generation}`, `${manifest.round}`, formatBytes(bytesOf(points, names)), state);
+  if (!manifest) return lineOf(timeOf(point), '-', '-', '-', 'unreadable: damaged, or needs another recovery file');
+  const known = [timeOf(point), `${manifest.generation}`, `${manifest.round}`] as const;
+  const complete = await points.ifComplete(point);
+  if (!complete) return lineOf(...known, '-', 'incomplete: objects are missing');
+  const hasOlderKey = points.destinationOf(manifest) !== points.destination;
+  const notes = [
+    complete.index.files.some((name) => name.endsWith(DAMAGED)) ? 'has placeholders for lost messages' : 'complete',
+    ...(points.needsOldVersions(complete) ? ["deleted, but in the bucket's old versions"] : []),
+    ...(hasOlderKey ? ['has an older recovery key'] : []),
+  ];
+  return lineOf(...known, hasOlderKey ? '-' : formatBytes(bytesOf(points, complete)), notes.join('; '));
 }
 
 function lineOf(time: string, generation: string, round: string, size: string, state: string): string {

@@ -44,6 +44,6 @@ async function runTest(flags: ConfigFlags, isRetry: boolean): Promise<void> {
   // `synod run` has named a new folder in TMPDIR. If it cannot be created, the test fails with advice.
   attempt(() => mkdirSync(tmpdir(), { mode: 0o700 }));
   // After a failed test, a backup that is not scheduled reads back all objects, and replaces the damaged ones.
-  if (isRetry) await continueBackup(flags);
+  if (isRetry) await continueBackup(flags, tell);
   tell(await checkBackup(undefined, flags));
 }
