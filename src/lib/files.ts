@@ -1,12 +1,18 @@
 /** Helpers for the user's folders, safe file names, and system error codes. */
 import { createHash } from 'node:crypto';
-import { homedir, userInfo } from 'node:os';
+import { existsSync } from 'node:fs';
+import { homedir, tmpdir, userInfo } from 'node:os';
 import path from 'node:path';
 import { attempt } from './attempt';
 
 /** The system's code for an error, such as `ENOENT`. For any other error, its text. */
 export function errorCode(error: unknown): string {
   return String((error as NodeJS.ErrnoException).code ?? error);
+}
+
+/** The folder for large temporary files. It is /var/tmp by default, because /tmp is often in memory and may be too small. */
+export function scratchParent(): string {
+  return !process.env.TMPDIR && existsSync('/var/tmp') ? '/var/tmp' : tmpdir();
 }
 
 /** The user's home folder; `/` for a user without one, as in Docker. */

@@ -343,7 +343,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'client-zip': ['cli/maintain/people.ts', 'web/dialogs/export.tsx'],
   yauzl: ['tools/import/read/archive.ts'],
   zod: ['config/', 'tools/', 'cli/hosts/recovery.ts'],
-  '@aws-sdk/client-s3': ['tools/backup/bucket.ts'],
+  '@aws-sdk/client-s3': ['tools/backup/bucket.ts', 'tools/backup/bucket-listing.ts'],
   'age-encryption': ['tools/backup/bucket.ts'],
   'neo-blessed': ['terminal/'],
   'string-width': ['terminal/'],

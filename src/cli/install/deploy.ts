@@ -258,7 +258,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     anyRecoveryKey !== '' && [
       `[ ! -e ${hostRecovery} ] || grep -o -m 1 '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${anyRecoveryKey}`,
-      `has a different ${hostRecovery}, which is needed to read its backup; copy that file to ${recoveryFileOf(config)}, or move it away`,
+      `has a key in ${hostRecovery} that ${recoveryFileOf(config)} lacks; if synod backup --check works on that host, copy its file here, and otherwise move it away there`,
     ],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
     unsent !== undefined && [

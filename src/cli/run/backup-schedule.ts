@@ -4,14 +4,13 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { lstat, readdir, rm } from 'node:fs/promises';
-import { constants, setPriority, tmpdir } from 'node:os';
+import { constants, setPriority } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
-import { errorCode } from '../../lib/files';
+import { errorCode, scratchParent } from '../../lib/files';
 import { formatDuration } from '../../lib/format';
 import { logOf } from '../../lib/log';
 import { systemTimers, type Timers } from '../../lib/machine';
@@ -73,7 +72,7 @@ export async function keepTestingRestores(
   variables: NodeJS.ProcessEnv,
   owner: string,
 ): Promise<never> {
-  const parent = !process.env.TMPDIR && existsSync('/var/tmp') ? '/var/tmp' : tmpdir();
+  const parent = scratchParent();
   const prefix = `synod-restore-test-${createHash('sha256').update(owner).digest('hex').slice(0, 12)}-`;
   await removeScratch(parent, prefix);
   for (let lastMs = performance.now(); ; await sleep(POLL_MS)) {

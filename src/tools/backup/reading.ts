@@ -4,10 +4,9 @@
  */
 
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
-import { errorCode } from '../../lib/files';
+import { errorCode, scratchParent } from '../../lib/files';
 import { UNBOUNDED, unpack } from '../../protocol/wire/msgpack';
 import { openStored } from '../../store/data-folder/load';
 import { isContentOf } from '../../store/journal/files';
@@ -133,8 +132,7 @@ export async function withRestorePoint<Result>(
 
 /** Gives `use` a private temporary folder. @throws ExitError */
 export async function withScratch<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
-  // Prefer /var/tmp, because /tmp is often in memory and may be too small.
-  const parent = !process.env.TMPDIR && existsSync('/var/tmp') ? '/var/tmp' : tmpdir();
+  const parent = scratchParent();
   const folder = inScratch(parent, () => mkdtempSync(path.join(parent, 'synod-backup-')));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   // A decrypted copy must not stay behind, however the command ends.
