@@ -1,10 +1,16 @@
 /** Loads the keys with which each kind of process authenticates and encrypts its connections. */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CLIENT, keyFileOf, neededBy, serverHolder } from '../../config/keys/holders';
-import { pairOf, readClientKey, readKeyFile } from '../../config/keys/key-file';
+import {
+  gatewayKeyOf,
+  gatewaySecretFile,
+  readGatewaySecret,
+  wrongSecretAdvice,
+} from '../../config/keys/gateway-secret';
+import { BALANCER, CLIENT, holdersOf, keyFileOf, neededBy, serverHolder } from '../../config/keys/holders';
+import { pairOf, readClientKey, readKeyFile, resembles } from '../../config/keys/key-file';
 import { Keyring } from '../../config/keys/keyring';
-import { changeLock, type PublicKeys, readPublicKeys } from '../../config/keys/public-keys';
+import { changeLock, keygenCommand, type PublicKeys, readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
@@ -61,6 +67,10 @@ export function clientSecurity(config: ClusterConfig, file = keyFileOf(config, C
     const found = `found a key for cluster ${key.cluster}, but ${config.file} is for ${config.cluster}`;
     throw new ConfigError([`${file}: ${found}; use a key of that cluster`]);
   }
+  // Invitation links take the balancer's key from this file, so none of them would work in a terminal.
+  const [own = '', listed = ''] = [key.balancer?.publicKey, known.get(BALANCER)];
+  if (own !== listed && resembles(own, listed))
+    throw new ConfigError([`${file}: is damaged: see balancer.publicKey; run ${keygenCommand(config)} --addresses`]);
   const keyring = new Keyring(config, known, { clients: pairOf(key) }, needed);
   keyring.follow(SILENT);
   return keyring;
@@ -107,6 +117,17 @@ export function serverKeys(config: ClusterConfig): StatusKeys {
 
 export function hasServerKey(config: ClusterConfig): boolean {
   return config.servers.some(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
+}
+
+/** Checks that the key files in this folder are intact and belong together, before they replace those of a host. @throws ConfigError */
+export function checkKeyFiles(config: ClusterConfig): void {
+  const known = readPublicKeys(config, []);
+  for (const holder of holdersOf(config).filter((one) => existsSync(keyFileOf(config, one))))
+    if (readKeyPair(config, holder).publicKey !== known.get(holder)) throw new ConfigError([wrongKey(config, holder)]);
+  const { gatewayKey } = config.access;
+  const secret = readGatewaySecret(gatewaySecretFile(config));
+  if (gatewayKey !== undefined && gatewayKey !== gatewayKeyOf(secret))
+    throw new ConfigError([`${config.keys}/${wrongSecretAdvice(secret)}`]);
 }
 
 function readKeyPair(config: ClusterConfig, holder: string): KeyPair {

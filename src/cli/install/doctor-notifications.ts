@@ -2,6 +2,7 @@
  * The checks of `synod doctor` for notifications: whether this host reaches the mail server, the pager
  * services and the watchdog, and which delivery problems the cluster has recorded.
  */
+import { mailPasswordFiles, pagerSecretFile } from '../../config/keys/channel-secrets';
 import { gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import type { ClusterConfig, PagerConfig } from '../../config/schema';
 import { WatchdogClient } from '../../gateway/channels/watchdog-client';
@@ -29,7 +30,7 @@ async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[
   const why = await smtpOf(config)?.check();
   if (why === undefined) return [];
   if (why === '') return [ok('the mail server answers this host')];
-  const advice = 'check the mail server, and the setting "mail" in cluster.json';
+  const advice = `check ${['the mail server', ...mailPasswordFiles(config)].join(', ')}, and the setting "mail" in cluster.json`;
   return [cannotSend(config, `this host cannot send mail: ${why}`, advice)];
 }
 
@@ -37,7 +38,8 @@ async function checkPager(config: ClusterConfig, pager: PagerConfig): Promise<Ve
   const why = await (await pagerOf(config, pager)).check?.();
   const setting = `pagers.${pager.service}`;
   if (!why) return ok(`the service of ${setting} answers this host`);
-  const advice = `check the service, its secret, and the setting "${setting}" in cluster.json`;
+  const secret = pagerSecretFile(config, pager.service) ?? 'whether it needs a secret';
+  const advice = `check the service, ${secret}, and the setting "${setting}" in cluster.json`;
   return cannotSend(config, `this host cannot page through ${setting}: ${why}`, advice);
 }
 

@@ -1,8 +1,8 @@
 /** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
 
-import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config/keys/generate';
+import { makeKeyFor, makeKeys, removeKeyOf, restorePublicKeys, updateAddresses } from '../../config/keys/generate';
 import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
-import { keygenCommand, readPublicKeys } from '../../config/keys/public-keys';
+import { keygenCommand, publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
 import type { ClusterConfig } from '../../config/schema';
 import { type ConfigFlags, configOf } from '../common/context';
 import { otherMembers } from '../common/folders';
@@ -15,6 +15,8 @@ export interface KeygenFlags extends ConfigFlags {
   readonly remove?: string;
   /** Only write the balancers' addresses into the clients' key files. */
   readonly addresses?: boolean;
+  /** Only write public.json anew. */
+  readonly public?: boolean;
 }
 
 /**
@@ -25,11 +27,16 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
   const config = configOf(flags);
   const summary = await change(config, flags);
   if (config.backup) await (await import('../hosts/recovery')).recoveryOf(config);
-  if (flags.for || flags.remove || flags.addresses || config.backup) await updateHostFolders(config);
+  if (flags.for || flags.remove || flags.addresses || flags.public || config.backup) await updateHostFolders(config);
   return summary;
 }
 
-async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
+async function change(config: ClusterConfig, flags: KeygenFlags): Promise<string> {
+  const { for: holder, remove, addresses } = flags;
+  if (flags.public) {
+    await restorePublicKeys(config);
+    return `wrote ${publicKeysFile(config)} from the key files\n${COPY_PUBLIC_KEYS}`;
+  }
   if (addresses) {
     await updateAddresses(config);
     return `${keyFileOf(config, CLIENT)} now has the current addresses; terminals on other hosts need a copy, or a new link`;

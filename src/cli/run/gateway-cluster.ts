@@ -5,7 +5,6 @@ import type { SessionHooks } from '../../client/session/chat-session';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import { readMailPassword } from '../../config/keys/channel-secrets';
 import {
-  gatewayKeyOf,
   gatewaySecretFile,
   gatewaySigner,
   mailKeyOf,
@@ -14,6 +13,7 @@ import {
   readGatewaySecret,
   sealingKeyOf,
   vapidKeysOf,
+  wrongSecretAdvice,
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import type { ClusterConfig } from '../../config/schema';
@@ -167,8 +167,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
 }
 
 function wrongKeyError(secret: Uint8Array): ExitError {
-  const remedy = `give it the cluster's gateway.secret file. If that is lost, set people.gatewayKey to ${gatewayKeyOf(secret)} and restart the servers; everybody then needs a new IRC password`;
-  return new ExitError(EXIT.config, `the servers refuse this gateway's key; ${remedy}`);
+  return new ExitError(EXIT.config, `the servers refuse this gateway's key; its ${wrongSecretAdvice(secret)}`);
 }
 
 /** The base of the links that this gateway makes. If no web app URL is configured, they point to its web port on localhost. */

@@ -6,6 +6,9 @@ import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
 import { requireOwnerOnly, textOf } from './text-file';
 
+export const MAIL_PASSWORD = /^[^\0\r\n]+$/;
+export const PAGER_SECRET = /^[!-~]+$/;
+
 /** The files that each gateway needs for the configured channels. */
 export function channelSecretFiles(config: ClusterConfig): readonly string[] {
   return [
@@ -18,7 +21,7 @@ export function channelSecretFiles(config: ClusterConfig): readonly string[] {
  * The path of the mail password file, as a list of one. The list is empty if `mail.url` has no user, or includes the
  * password.
  */
-function mailPasswordFiles({ keys, mail }: Pick<ClusterConfig, 'keys' | 'mail'>): readonly string[] {
+export function mailPasswordFiles({ keys, mail }: Pick<ClusterConfig, 'keys' | 'mail'>): readonly string[] {
   const url = mail && new URL(mail.url);
   return url?.username && !url.password ? [path.join(keys, 'mail.password')] : [];
 }
@@ -28,7 +31,10 @@ export function readMailPassword(config: Pick<ClusterConfig, 'keys' | 'mail'>): 
   const [file] = mailPasswordFiles(config);
   if (!file) return config.mail ? decodeURIComponent(new URL(config.mail.url).password) : '';
   requireOwnerOnly(file);
-  return textOf(file, 'put the password for the mail server into it').replace(/\r?\n$/, '');
+  const remedy = 'put the password for the mail server into it';
+  const password = textOf(file, remedy).replace(/\r?\n$/, '');
+  if (!MAIL_PASSWORD.test(password)) throw new ConfigError([`${file}: is empty or damaged; ${remedy}`]);
+  return password;
 }
 
 /** The path of a pager service's secret; undefined if the secret is optional and the file does not exist. */
@@ -44,7 +50,7 @@ export function readPagerSecret(config: ClusterConfig, service: PagerService): s
   if (!file) return '';
   const remedy = `put the secret for pagers.${service} into it, as docs/how-to/pagers.md describes`;
   const secret = textOf(file, remedy).trim();
-  if (!/^[!-~]+$/.test(secret)) throw new ConfigError([`${file}: does not contain exactly one word; ${remedy}`]);
+  if (!PAGER_SECRET.test(secret)) throw new ConfigError([`${file}: does not contain exactly one word; ${remedy}`]);
   requireOwnerOnly(file);
   return secret;
 }

@@ -58,7 +58,7 @@ export function readGatewaySecret(file: string): Uint8Array {
   const remedy = 'copy it from another gateway or a backup: passwords and push notifications depend on it';
   const [secret = ''] = textOf(file, remedy).split(/\r?\n/);
   if (!/^[0-9a-f]{64}$/.test(secret))
-    throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits; ${remedy}`]);
+    throw new ConfigError([`${file}: is damaged, as it is not ${2 * SECRET_BYTES} hexadecimal digits; ${remedy}`]);
   requireOwnerOnly(file);
   return Buffer.from(secret, 'hex');
 }
@@ -72,6 +72,12 @@ export function gatewaySigner(secret: Uint8Array): Signer {
 /** The gateways' public key, as it appears in the configuration under `people.gatewayKey`. */
 export function gatewayKeyOf(secret: Uint8Array): string {
   return keyText(gatewaySigner(secret).key);
+}
+
+/** The advice for a secret file whose key is not the cluster's. */
+export function wrongSecretAdvice(secret: Uint8Array): string {
+  const ifLost = `set people.gatewayKey to ${gatewayKeyOf(secret)} and restart the servers; everybody then needs a new IRC password`;
+  return `${FILE} is damaged, or is another cluster's; copy it from a gateway that works, or from the folder that synod init made. If all copies are lost, ${ifLost}`;
 }
 
 /** The VAPID key pair (P-256, RFC 8292) with which gateways sign Web Push requests, in base64url. */

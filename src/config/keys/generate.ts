@@ -82,6 +82,17 @@ export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void
   });
 }
 
+/** Writes public.json anew from the key files, all of which must be in this folder. @throws ConfigError */
+export function restorePublicKeys(config: ClusterConfig): Promise<void> {
+  const missing = holdersOf(config).find((holder) => !existsSync(keyFileOf(config, holder)));
+  if (missing) {
+    const advice = 'run this in the folder that synod init made, or copy public.json from another host';
+    throw new ConfigError([`${keyFileOf(config, missing)}: not found; ${advice}`]);
+  }
+  const entryOf = (holder: string) => [holder, readKeyFile(keyFileOf(config, holder)).publicKey] as const;
+  return locked(config, () => writePublicKeys(config, new Map(holdersOf(config).map(entryOf))));
+}
+
 /** Runs `change` while holding the lock file of the keys folder. Throws a `ConfigError` if another process holds the lock. */
 async function locked(config: ClusterConfig, change: () => Promise<void>): Promise<void> {
   const lock = changeLock(config);

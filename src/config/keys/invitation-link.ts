@@ -6,7 +6,6 @@
  * KEYS are the balancers' public key and the clients' secret key, in base64url. Browsers never send the part after `#`.
  */
 
-import { createPrivateKey, createPublicKey } from 'node:crypto';
 import path from 'node:path';
 import { attempt } from '../../lib/attempt';
 import { xdgFolder } from '../../lib/files';
@@ -14,13 +13,11 @@ import { linkParts } from '../../lib/format';
 import { z85, z85Decoded } from '../../lib/z85';
 import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT } from './holders';
-import { type KeyFile, readClientKey } from './key-file';
+import { type KeyFile, publicKeyOf, readClientKey } from './key-file';
 
 /** The URL at which `npm start` serves the web app. */
 export const DEFAULT_URL = 'http://localhost:6680';
 const KEY_BYTES = 32;
-/** The PKCS#8 encoding of an X25519 private key is this prefix followed by the key's bytes (RFC 8410). */
-const PKCS8_HEAD = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 export interface Invitation {
   readonly code: string;
@@ -66,11 +63,6 @@ export function parseInvitation(link: string): Invitation | undefined {
     room,
     key: { cluster, holder: CLIENT, publicKey: publicKeyOf(secret), secretKey: z85(secret), balancer, url },
   };
-}
-
-function publicKeyOf(secret: Uint8Array): string {
-  const key = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, secret]), format: 'der', type: 'pkcs8' });
-  return z85(createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-KEY_BYTES));
 }
 
 /** The file that stores the client key from the last invitation link that was used successfully. */

@@ -1,14 +1,18 @@
 /** Key files. Each contains the secret key of a server, the balancers or the clients, and only its owner may read it. */
+import { createPrivateKey, createPublicKey } from 'node:crypto';
 import path from 'node:path';
 import * as z from 'zod';
 import { InvariantError } from '../../lib/assert';
 import { baseUrlOf } from '../../lib/format';
-import { isZ85Key } from '../../lib/z85';
+import { isZ85Key, z85, z85Decoded } from '../../lib/z85';
 import type { KeyPair, Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
 import { CLIENT, roleOf } from './holders';
 import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeAtomically } from './text-file';
+
+/** The PKCS#8 encoding of an X25519 private key is this prefix followed by the key's bytes (RFC 8410). */
+const PKCS8_HEAD = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 const key = z.string().refine(isZ85Key);
 const others = z.array(z.string().refine(isAddress)).max(MAX_BALANCERS - 1);
@@ -29,14 +33,35 @@ const schema = z.strictObject({
 /** The content of a key file: everything that its holder needs to connect. */
 export type KeyFile = z.output<typeof schema>;
 
-/** Reads a key file. Throws a `ConfigError` if the file is missing, is not a key file, or may be read by other users. */
+/** Reads a key file. Throws a `ConfigError` if the file is missing, is damaged, or may be read by other users. */
 export function readKeyFile(file: string): KeyFile {
   const named = path.basename(file, '.key');
   const holder = roleOf(named) === undefined ? CLIENT : named;
-  const remedy = `copy it from the host where it was created, or create a new one with synod keygen --for ${holder}`;
-  const content = parsed(file, textOf(file, remedy), schema, 'not a key file written by synod keygen', remedy);
+  const remedy = `copy it from the folder that synod init made, or create a new one with synod keygen --for ${holder}`;
+  const content = parsed(
+    file,
+    textOf(file, remedy),
+    schema,
+    'is damaged, or not a key file written by synod keygen',
+    remedy,
+  );
+  if (publicKeyOf(z85Decoded(content.secretKey)) !== content.publicKey)
+    throw new ConfigError([`${file}: is damaged, as its secret key does not match its public key; ${remedy}`]);
   requireOwnerOnly(file);
   return content;
+}
+
+export function publicKeyOf(secret: Uint8Array): string {
+  const key = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, secret]), format: 'der', type: 'pkcs8' });
+  return z85(createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-secret.length));
+}
+
+/**
+ * Whether two public keys have most of their characters in common. Two generated keys never do, so if such keys differ, one is a
+ * damaged copy of the other, and not an outdated key.
+ */
+export function resembles(one: string, other: string): boolean {
+  return [...one].filter((character, at) => character === other[at]).length > one.length / 2;
 }
 
 /** Writes a key file that only its owner may read, replacing any existing one. */

@@ -4,11 +4,13 @@
  */
 import path from 'node:path';
 import * as z from 'zod';
+import { attempt } from '../../lib/attempt';
 import { shellWord } from '../../lib/format';
 import { isZ85Key } from '../../lib/z85';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
-import { HOLDERS, partsOf, roleOf } from './holders';
+import { HOLDERS, holdersOf, keyFileOf, partsOf, roleOf } from './holders';
+import { readKeyFile, resembles } from './key-file';
 import { parsed, refuseWriters, textOf, writeAtomically } from './text-file';
 
 const READABLE_FOR_ALL = 0o644;
@@ -32,15 +34,17 @@ export function changeLock({ keys }: ClusterConfig): string {
 
 /**
  * @param needed the key owners that must be listed, such as `server-2`. By default the balancer and all servers
- * @throws ConfigError if one of them has none, or if two holders have the same key
+ * @throws ConfigError if the file is damaged, if one of them has none, or if two holders have the same key
  */
 export function readPublicKeys(config: ClusterConfig, needed: readonly string[] = partsOf(config)): PublicKeys {
   const file = publicKeysFile(config);
   const text = textOf(file, `create the keys with: ${keygenCommand(config)}`);
   // Anyone who can write or replace this list could admit their own key to the cluster.
   refuseWriters(file);
-  const wrong = 'not a list of public keys written by synod keygen';
+  const wrong = 'is damaged, or not a list of public keys written by synod keygen';
   const { cluster, keys } = parsed(file, text, schema, wrong, withoutList(config));
+  const damaged = damagedEntryOf(config, cluster, keys);
+  if (damaged) throw new ConfigError([`${file}: is damaged: see ${damaged}; ${withoutList(config)}`]);
   if (cluster !== config.cluster) {
     throw new ConfigError([
       `${file}: these are the keys of cluster ${cluster}, but ${config.file} is for ${config.cluster}; correct "cluster" or "keys" there`,
@@ -52,9 +56,20 @@ export function readPublicKeys(config: ClusterConfig, needed: readonly string[] 
   return known;
 }
 
+/** Compares the list with the intact key files on this host. @returns the name of an entry that those prove to be damaged */
+function damagedEntryOf(config: ClusterConfig, cluster: string, keys: Readonly<Record<string, string>>) {
+  for (const holder of holdersOf(config)) {
+    const own = attempt(() => readKeyFile(keyFileOf(config, holder)));
+    if (own?.holder !== holder || !Object.values(keys).some((key) => resembles(key, own.publicKey))) continue;
+    if (keys[holder] !== own.publicKey) return `keys.${holder}`;
+    if (cluster !== own.cluster && own.cluster === config.cluster) return 'cluster';
+  }
+  return undefined;
+}
+
 /** The advice in error messages for a keys folder whose public.json is missing or unreadable. */
 export function withoutList(config: ClusterConfig): string {
-  const anew = `move ${shellWord(config.keys)} away and give everybody new keys with: ${keygenCommand(config)}`;
+  const anew = `write it again in the folder that has all keys: ${keygenCommand(config)} --public`;
   return `copy it from another host of the cluster, or ${anew}`;
 }
 

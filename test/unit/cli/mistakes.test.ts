@@ -108,10 +108,9 @@ test.each([
 ])('with %s, running the keygen command that the error suggests fixes the problem', async (_, mistake) => {
   mistake();
   const { message } = await failureOf(useKeys);
-  if (/move \S+ away/.test(message)) fs.renameSync(at('keys'), at('away'));
-  const [command, holder] = /synod keygen(?: --config \S+)?(?: --for (\S+))?$/.exec(message) ?? [];
+  const [command, holder, list] = /synod keygen(?: --config \S+)?(?: --for (\S+)| (--public))?$/.exec(message) ?? [];
   expect(command).toBeDefined();
-  await newKey(holder)();
+  await (list ? keygen({ config, public: true }) : newKey(holder)());
   expect(useKeys()).toMatchObject({ servers: true, balancer: true });
 });
 
