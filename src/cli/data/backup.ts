@@ -22,6 +22,7 @@ import { type RestorePointFlags, readOptionsOf, withSource } from '../common/bac
 import { type ConfigFlags, configOf, idsOf, saveConfig, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
+import { findCopiesFor } from '../common/other-copies';
 import { showProgress } from '../common/progress';
 import { hostsIn, keyFilesOf } from '../hosts/host-folders';
 import { recoverSetup } from '../hosts/recovery';
@@ -36,6 +37,7 @@ import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
 const CLOCK_SLACK_MS = 60_000;
 
 export interface BackupFlags extends ConfigFlags {
+  readonly acceptLoss?: boolean;
   readonly withoutMajority?: boolean;
   readonly id?: number;
   readonly before?: number;
@@ -47,7 +49,7 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
   await refuseOldData(config);
   if (isBucket(folder))
     throw usageError(`${folder}: not a folder; to use a bucket, set backup.to in ${config.file} and run synod backup`);
-  if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
+  if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags);
   if (flags.before !== undefined) {
     throw usageError('--before needs the data folder of a stopped server; name that server with --id');
   }
@@ -55,9 +57,9 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const { withoutMajority = false } = flags;
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
-    const copy = (into: Backup) => copyCluster(into, options);
+    const copy = (into: Backup) => copyCluster(into, options, findCopiesFor(config, into, flags.acceptLoss));
     const { snapshot, server, fetchedBytes, lost } = await withBackup(folder, 'write', copy, showProgress);
-    if (lost) tell(`no server has an intact copy of these data, so the backup has only placeholders: ${lost}`);
+    if (lost) warnOfLoss(lost);
     const report = { subject: FULL_BACKUP, isOnDataDisk: isOnDataDisk(config, folder) };
     if (withoutMajority)
       tell(`the backup has only what server ${server} knows; it may lack newer messages that other servers stored`);
@@ -66,7 +68,8 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
   });
 }
 
-async function backupStopped(folder: string, config: ClusterConfig, id: number, before?: number): Promise<string> {
+async function backupStopped(folder: string, config: ClusterConfig, id: number, flags: BackupFlags): Promise<string> {
+  const { before, acceptLoss } = flags;
   const server = config.servers.find((one) => one.id === id);
   if (!server) throw noServer(config, `has the id ${id}`);
   const { dataDir } = server;
@@ -74,8 +77,10 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
   try {
     const { log, damage } = await loadLog(storage);
     if (damage !== undefined) tell(`${dataDir}: the journal is damaged; the backup ends where the damage begins`);
-    const copy = (into: Backup) => copyStopped(into, { id, dataDir, storage, log }, before);
-    const snapshot = await withBackup(folder, 'write', copy, showProgress);
+    const copy = (into: Backup) =>
+      copyStopped(into, { id, dataDir, storage, log }, findCopiesFor(config, into, acceptLoss), before);
+    const { snapshot, lost } = await withBackup(folder, 'write', copy, showProgress);
+    if (lost) warnOfLoss(lost);
     if (config.servers.length > 1 && snapshot.round !== before) {
       tell(`the backup has only what server ${id} knows; another server may have later rounds`);
     }
@@ -83,6 +88,11 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
   } finally {
     await storage.close();
   }
+}
+
+function warnOfLoss(lost: string): void {
+  const advice = 'If another backup has them, run synod verify --repair --from BACKUP, and back up again';
+  tell(`no intact copy of these data was found, so the backup has only placeholders: ${lost}. ${advice}`);
 }
 
 function summaryOf(folder: string, snapshot: Snapshot, copied: string): string {

@@ -87,8 +87,10 @@ function becomeOwnerOf(folder: string): void {
 
 /** Adds a restore point to the continuous backup. @throws ExitError, ConfigError, StorageError */
 export function continueBackup(flags: ContinuousFlags): Promise<void> {
-  if (flags.withoutMajority || flags.id || flags.before)
-    throw usageError('--without-majority, --id and --before are for a full backup; use them with synod backup FOLDER');
+  if (flags.withoutMajority || flags.id || flags.before || flags.acceptLoss)
+    throw usageError(
+      '--without-majority, --id, --before and --accept-loss are for a full backup; use them with synod backup FOLDER',
+    );
   const writer = writerOf(flags);
   const { config, subject } = writer;
   if (flags.scheduled) exitWithParent();

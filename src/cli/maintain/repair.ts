@@ -36,6 +36,7 @@ import type { Backup } from '../../tools/backup/folder';
 import { usageOf } from '../../tools/backup/restore';
 import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { identityOf, isMissing, noteDiskEvent, openFolderOf, withoutOwner } from '../common/folders';
+import { copiesHere } from '../common/other-copies';
 
 export interface RepairFlags extends RestorePointFlags {
   /** The folder or recovery file of a backup that supplies intact copies of the damaged data. */
@@ -81,23 +82,26 @@ export async function repair(
 }
 
 /**
- * In a cluster of several servers, repairs one server's history from a backup. The others then fetch the repaired files
- * from it.
+ * In a cluster of several servers, repairs one server's history from the other data folders on this host, and from
+ * the backup of --from. The other servers then fetch the repaired files from it.
  */
-export async function mendFromBackup(
+export async function mendHistory(
   config: ClusterConfig,
   server: ServerConfig,
-  from: string,
-  flags: RestorePointFlags,
+  flags: RepairFlags,
 ): Promise<readonly string[]> {
   // Skip a server that is on another host or still running.
   if (isMissing(server.dataDir) || (await usageOf(server.dataDir, identityOf(config, server))) === 'running') return [];
-  const storage = await openFolderOf(config, server);
+  const storage = await openFolderOf(config, server).catch(skipIfCorrupt);
+  if (!storage) return [];
   try {
-    const { snapshot } = await loadStored(storage);
+    const snapshot = (await loadStored(storage).catch(skipIfCorrupt))?.snapshot;
     if (!snapshot) return [];
-    return await withSource(from, readOptionsOf(flags), async (backup) => {
-      const mended = await mendSegments(storage, snapshot, backup.files);
+    const here = await mendSegments(storage, snapshot, copiesHere(config));
+    const done = here.map((name) => `server ${server.id}: ${name} is repaired from another copy on this host`);
+    if (flags.from === undefined) return done;
+    const fromBackup = await withSource(flags.from, readOptionsOf(flags), async (backup) => {
+      const mended = await mendSegments(storage, snapshot, [backup.files]);
       // The backup may hold the damaged messages in segment files with other boundaries. Count those messages, but do not restore them:
       // all servers must have identical segment files, so one server cannot write a new one on its own.
       const left = await countInBackup(storage, snapshot, await sourceOf(backup));
@@ -109,9 +113,15 @@ export async function mendFromBackup(
           : []),
       ].map((line) => `server ${server.id}: ${line}`);
     });
+    return [...done, ...fromBackup];
   } finally {
     await storage.close();
   }
+}
+
+/** A folder that does not load must not keep the others from being repaired. `verify` reports its damage afterwards. */
+function skipIfCorrupt(error: unknown): undefined {
+  if (!(error instanceof StorageError && error.code === 'corrupt')) throw error;
 }
 
 async function sourceOf(backup: Backup): Promise<RepairSource> {

@@ -8,7 +8,7 @@ import { StorageError, type StorageErrorCode } from '../../store/journal/storage
 import { configOf, print, type ReportFlags } from '../common/context';
 import { toExitError, usageError } from '../common/errors';
 import { checkDataFolders, correctOwner, isMissing, openFolderOf } from '../common/folders';
-import { formatLost, mendFromBackup, type RepairFlags, repair } from './repair';
+import { formatLost, mendHistory, type RepairFlags, repair } from './repair';
 
 export interface VerifyFlags extends ReportFlags, RepairFlags {
   /** For a single-server cluster: set damaged data aside, so that the server can start with the rest. */
@@ -36,7 +36,7 @@ export async function verify(flags: VerifyFlags): Promise<number> {
   await checkDataFolders(config);
   for (const server of flags.repair ? config.servers : []) {
     if (config.servers.length === 1) repaired.push(...(await repair(config, server, flags)));
-    else if (flags.from !== undefined) repaired.push(...(await mendFromBackup(config, server, flags.from, flags)));
+    else repaired.push(...(await mendHistory(config, server, flags)));
   }
   const checked: CheckedFolder[] = [];
   for (const server of config.servers) checked.push(await check(config, server));

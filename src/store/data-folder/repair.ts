@@ -14,7 +14,7 @@ import type { StoredState } from '../../paxos/effects';
 import { decodeBatch } from '../../protocol/wire/batch';
 import { type Borrowed, borrow, deletionsIn } from '../history/borrowing';
 import type { HistoryCheck } from '../history/check';
-import { copyFile } from '../history/copying';
+import { copyFromAny } from '../history/copying';
 import { withoutDamage } from '../history/damage';
 import type { History } from '../history/history';
 import { writeSegment } from '../history/segment';
@@ -161,7 +161,7 @@ async function inventoryOf(
   }
   if (log.first === 0 && log.accepted.length > 0) snapshots.push(undefined);
   for (const snapshot of snapshots) {
-    if (backup && snapshot && (await mendSegments(storage, snapshot, backup.files)).length > 0) hasMended = true;
+    if (backup && snapshot && (await mendSegments(storage, snapshot, [backup.files])).length > 0) hasMended = true;
     const check = snapshot && (await finish(checkSegments(snapshot), storage));
     damaged.push(...(check?.damaged ?? []).map(({ name }) => name));
     starts.push({ snapshot, check, end: endOf(log, snapshot?.round ?? 0) });
@@ -191,17 +191,17 @@ async function writeFiles(
 }
 
 /**
- * Repairs a snapshot's damaged segments from a backup's copies.
+ * Repairs a snapshot's damaged segments from other copies.
  * @returns the names of the segments that are now intact
  */
 export async function mendSegments(
   storage: Storage,
   { segments }: Snapshot,
-  backup: Storage,
+  sources: readonly Storage[],
 ): Promise<readonly string[]> {
   const mended: string[] = [];
   for (const segment of segments)
-    if (!(await storage.hasItsHash(segment.name)) && (await copyFile(segment, backup, storage)))
+    if (!(await storage.hasItsHash(segment.name)) && (await copyFromAny(segment, sources, storage)))
       mended.push(segment.name);
   return mended;
 }
@@ -240,7 +240,7 @@ function refuseOtherChat(
 
 /** Prepares to resume from the backup's snapshot. Copies its segments into the folder, replacing damaged local copies. */
 async function startFrom({ files, snapshot }: RepairSource, log: StoredState, storage: Storage): Promise<Start> {
-  await mendSegments(storage, snapshot, files);
+  await mendSegments(storage, snapshot, [files]);
   const check = await finish(checkSegments(snapshot), storage);
   return { snapshot, check, end: endOf(log, snapshot.round), isOfBackup: true };
 }

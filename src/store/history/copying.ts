@@ -43,3 +43,12 @@ export async function copyFile(file: KeptFile, from: Storage, to: Storage): Prom
   }
   return finish(completeFile(file), to);
 }
+
+/** Copies a segment like `copyFile`, but tries one folder after another, and skips those that cannot be read. */
+export async function copyFromAny(file: KeptFile, sources: readonly Storage[], to: Storage): Promise<boolean> {
+  for (const from of sources) {
+    const names = await from.names('history').catch((): readonly string[] => []);
+    if (names.includes(file.name) && (await copyFile(file, from, to))) return true;
+  }
+  return false;
+}

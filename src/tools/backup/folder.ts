@@ -76,6 +76,13 @@ type Label = z.infer<typeof Label>;
 /** Shows a person what a long task is doing. */
 export type Progress = (text: string) => void;
 
+/**
+ * Looks elsewhere for intact copies of history files that are damaged on the servers that a backup has read, and adds them to it.
+ * @param tried the IDs of those servers
+ * @returns whether all were found. If not, their damaged messages are given up
+ */
+export type FindCopies = (lacking: readonly KeptFile[], tried: readonly number[]) => Promise<boolean>;
+
 /** Opens a backup for the duration of `use`. To write, the folder may also be empty or missing. @throws ExitError, StorageError */
 export async function withBackup<Result>(
   folder: string,

@@ -12,7 +12,7 @@ import { openStored } from '../../store/data-folder/load';
 import { historyOf, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { History } from '../../store/history/history';
 import { finish } from '../../store/journal/file-tasks';
-import type { Backup } from './folder';
+import type { Backup, FindCopies } from './folder';
 import { type CopyOptions, fromAnyServer, type Source, SourceError } from './source';
 
 export interface Copied {
@@ -25,8 +25,8 @@ export interface Copied {
 }
 
 /** Backs up a running cluster. @throws ExitError, StorageError; the previous backup then remains valid */
-export function copyCluster(backup: Backup, options: CopyOptions): Promise<Copied> {
-  const copy = new Copy(backup);
+export function copyCluster(backup: Backup, options: CopyOptions, findCopies: FindCopies): Promise<Copied> {
+  const copy = new Copy(backup, findCopies);
   return fromAnyServer(options, (source, others) => copy.from(source, others));
 }
 
@@ -51,7 +51,10 @@ class Copy {
    */
   private readonly failed = new Set<string>();
 
-  constructor(private readonly backup: Backup) {}
+  constructor(
+    private readonly backup: Backup,
+    private readonly findCopies: FindCopies,
+  ) {}
 
   async from(source: Source, others: readonly Source[]): Promise<Copied> {
     const { backup, verified, failed } = this;
@@ -68,11 +71,13 @@ class Copy {
       if (!verified.has(segment.name) && (await source.fetchIfIntact(segment, backup.files)))
         verified.add(segment.name);
     }
-    const lacking = segments.map(({ name }) => name).filter((name) => !verified.has(name));
-    const mayBeElsewhere = lacking.some((name) => [source, ...others].some(({ id }) => !failed.has(`${id} ${name}`)));
-    for (const name of lacking) failed.add(`${source.id} ${name}`);
-    if (mayBeElsewhere) throw new SourceError(`has no good copy of the file ${lacking[0]}`);
-    const lost = lacking.length > 0 ? await backup.giveUpDamaged(chat, history) : undefined;
+    const lacking = segments.filter(({ name }) => !verified.has(name));
+    const ids = [source, ...others].map(({ id }) => id);
+    const mayBeElsewhere = lacking.some(({ name }) => ids.some((id) => !failed.has(`${id} ${name}`)));
+    for (const { name } of lacking) failed.add(`${source.id} ${name}`);
+    if (mayBeElsewhere) throw new SourceError(`has no good copy of the file ${lacking[0]?.name}`);
+    const isComplete = lacking.length === 0 || (await this.findCopies(lacking, ids));
+    const lost = isComplete ? undefined : await backup.giveUpDamaged(chat, history);
     const snapshot = await backup.commit(chat, history, status.applied);
     return { snapshot, server: source.id, fetchedBytes: source.fetchedBytes, lost };
   }

@@ -17,8 +17,9 @@ import { RoundError } from '../../server/state/round-error';
 import { openStored } from '../../store/data-folder/load';
 import { historyOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import { copyFile } from '../../store/history/copying';
-import type { Storage } from '../../store/journal/storage';
-import { APPLYING, type Backup, inFolder } from './folder';
+import type { KeptFile, Storage } from '../../store/journal/storage';
+import { APPLYING, type Backup, type FindCopies, inFolder } from './folder';
+import type { Copied } from './from-cluster';
 
 const OTHER_SERVER = 'use the folder of another server';
 
@@ -34,7 +35,12 @@ export interface StoppedServer {
  * @param before only rounds below this one are included
  * @throws ExitError, StorageError, RoundError
  */
-export async function copyStopped(backup: Backup, server: StoppedServer, before = Infinity): Promise<Snapshot> {
+export async function copyStopped(
+  backup: Backup,
+  server: StoppedServer,
+  findCopies: FindCopies,
+  before = Infinity,
+): Promise<Pick<Copied, 'snapshot' | 'lost'>> {
   const { id, dataDir, log } = server;
   const noLog = new ExitError(EXIT.data, `${dataDir}: has no chat data yet; ${OTHER_SERVER}, or the last backup`);
   if (!log) throw noLog;
@@ -57,15 +63,16 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   });
   if (!hasLogId(chat.logId)) throw noLog;
   await backup.protect(chat, round);
-  for (const segment of segments)
-    if (!(await copyFile(segment, server.storage, backup.files)))
-      throw new ExitError(EXIT.data, `${dataDir}/${segment.name} is damaged; ${OTHER_SERVER}`);
-  return backup.commit(chat, history, round);
+  const lacking: KeptFile[] = [];
+  for (const segment of segments) if (!(await copyFile(segment, server.storage, backup.files))) lacking.push(segment);
+  const isComplete = lacking.length === 0 || (await findCopies(lacking, [id]));
+  const lost = isComplete ? undefined : await backup.giveUpDamaged(chat, history);
+  return { snapshot: await backup.commit(chat, history, round), lost };
 }
 
 /**
- * Chooses the snapshot to start from: the latest complete one after which the stored log continues. Undefined means
- * that the log is replayed from round 0.
+ * Chooses the snapshot to start from: the latest after which the stored log continues, if possible one whose history
+ * files all exist. Undefined means that the log is replayed from round 0.
  */
 async function startOf(
   { dataDir, storage }: StoppedServer,
@@ -73,17 +80,20 @@ async function startOf(
   before: number,
 ): Promise<Snapshot | undefined> {
   const present = new Set((await storage.list('history')).map(({ name }) => name));
+  let incomplete: Snapshot | undefined;
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file, 'salvage');
     if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
     if (snapshot.segments.every(({ name }) => present.has(name))) return snapshot;
+    incomplete ??= snapshot;
   }
   if (log.first === 0) return undefined;
+  if (incomplete) return incomplete;
   if (before < log.first) {
     const what = `its log begins at round ${log.first}`;
     throw new ExitError(EXIT.data, `${dataDir}: ${what}; give --before a later round, or use an earlier backup`);
   }
-  throw new ExitError(EXIT.data, `${dataDir}: has no snapshot whose history files are complete; ${OTHER_SERVER}`);
+  throw new ExitError(EXIT.data, `${dataDir}: has no intact snapshot; ${OTHER_SERVER}`);
 }
 
 /**

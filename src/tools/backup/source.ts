@@ -48,7 +48,7 @@ export interface CopyOptions {
 
 /**
  * Calls `copy` with one server after another, until it throws no `SourceError`.
- * @param copy makes the backup from one server. It is also given the other servers that have answered
+ * @param copy makes the backup from one server. It is also given the other servers that have answered, and have data
  * @throws ExitError
  */
 export async function fromAnyServer<Result>(
@@ -72,7 +72,9 @@ export async function fromAnyServer<Result>(
     const copyFrom = async ({ id, logId, leader }: ServerStatus) => {
       if (!hasLogId(logId)) throw new SourceError('has no chat data to back up yet');
       if (leader === 0 && !options.withoutMajority) throw new SourceError('is not connected to a cluster leader');
-      const others = statuses.flatMap((other) => (other.id === id ? [] : (sources.get(other.id) as Source)));
+      const others = statuses.flatMap((other) =>
+        other.id === id || !hasLogId(other.logId) ? [] : (sources.get(other.id) as Source),
+      );
       return copy(sources.get(id) as Source, others);
     };
     for (const status of inOrderOfUse(statuses, options)) {

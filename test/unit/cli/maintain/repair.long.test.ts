@@ -16,7 +16,7 @@ import path from 'node:path';
 import { ChatMachine } from '../../../../src/chat/machine';
 import { diskEventsIn, isAboutLastCopy } from '../../../../src/chat/values/disk-events';
 import { type ChatEvent, eventsOf } from '../../../../src/chat/values/events';
-import { mendFromBackup, type RepairFlags } from '../../../../src/cli/maintain/repair';
+import { mendHistory, type RepairFlags } from '../../../../src/cli/maintain/repair';
 import { verify } from '../../../../src/cli/maintain/verify';
 import { loadConfig } from '../../../../src/config/load';
 import type { ServerConfig } from '../../../../src/config/schema';
@@ -306,7 +306,7 @@ describe('with a backup', () => {
     const storage = await openStorage(folder, IDENTITY);
     try {
       const server = { id: 1, dataDir: folder, storage, log: await storage.load() };
-      await withBackup(from, 'write', (backup) => copyStopped(backup, server, before));
+      await withBackup(from, 'write', (backup) => copyStopped(backup, server, async () => false, before));
     } finally {
       await storage.close();
     }
@@ -366,7 +366,7 @@ describe('with a backup', () => {
 
   test('in a multi-server cluster, repair restores a history file only from an identical backup file, and otherwise reports what the backup has', async () => {
     const loaded = loadConfig(config);
-    const mend = () => mendFromBackup(loaded, loaded.servers[0] as ServerConfig, from, {});
+    const mend = () => mendHistory(loaded, loaded.servers[0] as ServerConfig, { from });
     damaged(fileIn('history', 1), rmSync);
     expect(await mend()).toEqual([expect.stringContaining('is repaired from the backup')]);
     await backUpRounds(300);

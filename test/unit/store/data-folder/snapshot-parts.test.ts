@@ -144,7 +144,9 @@ async function stopped() {
 test("a backup of a stopped server takes a lost snapshot part from its second copy, and does not change the server's data folder", async () => {
   const server = await stopped();
   await server.disk.remove(server.part);
-  expect(await withBackup(newFolder(), 'write', (backup) => copyStopped(backup, server))).toMatchObject({ round: 1 });
+  expect(
+    await withBackup(newFolder(), 'write', (backup) => copyStopped(backup, server, async () => false)),
+  ).toMatchObject({ snapshot: { round: 1 } });
   expect(await server.storage.names('parts')).not.toContain(server.part);
 });
 

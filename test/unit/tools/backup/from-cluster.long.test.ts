@@ -69,7 +69,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
     }),
   );
   return withBackup(folder, 'write', (into) =>
-    copyCluster(into, { cluster: 'test', servers, machine, withoutMajority }),
+    copyCluster(into, { cluster: 'test', servers, machine, withoutMajority }, async () => false),
   );
 }
 

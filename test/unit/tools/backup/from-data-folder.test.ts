@@ -35,7 +35,8 @@ async function stopped() {
 
 async function copy(folder: string, before?: number) {
   const server = await stopped();
-  return withBackup(folder, 'write', (backup) => copyStopped(backup, server, before));
+  return (await withBackup(folder, 'write', (backup) => copyStopped(backup, server, async () => false, before)))
+    .snapshot;
 }
 
 test.each([
