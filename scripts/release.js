@@ -1,10 +1,11 @@
 /**
- * `npm run release [FOLDER]`: packs the program with its locked libraries into synod-VERSION.tar.gz. This script needs GNU tar; the
- * packed program needs only Node.
+ * `npm run release [FOLDER]`: packs the program with its locked libraries into synod-VERSION.tar.gz, and writes its checksum
+ * for `sha256sum -c` beside it. This script needs GNU tar; the packed program needs only Node.
  */
 'use strict';
 const { execFileSync } = require('node:child_process');
-const { mkdirSync, renameSync, rmSync } = require('node:fs');
+const { createHash } = require('node:crypto');
+const { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { releaseFiles } = require('../dist/cli/install/release');
 const { version } = require('../package.json');
@@ -22,6 +23,8 @@ try {
     stdio: 'inherit',
   });
   renameSync(partial, file);
+  const checksum = createHash('sha256').update(readFileSync(file)).digest('hex');
+  writeFileSync(`${file}.sha256`, `${checksum}  ${path.basename(file)}\n`);
   console.log(file);
 } catch (error) {
   rmSync(partial, { force: true });

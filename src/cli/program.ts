@@ -291,6 +291,13 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'the public key of its first admin (default without --url: yours, as synod identity prints it)',
     )
     .option('--identity <file>', IDENTITY)
+    .option('--backup <place>', 'back up to a folder, or to s3://BUCKET/PREFIX with the AWS_… variables')
+    .option('--mail <server>', 'send e-mail through smtp://USER@HOST:587, with SYNOD_MAIL_PASSWORD')
+    .option('--mail-from <address>', 'with --mail: the sender')
+    .option('--ntfy <address>', 'page through this ntfy server, with SYNOD_NTFY_TOKEN if it needs one')
+    .option('--pushover [address]', 'page through Pushover, with SYNOD_PUSHOVER_TOKEN')
+    .option('--pager-webhook <address>', 'page through this webhook, signed with SYNOD_PAGER_WEBHOOK_SECRET')
+    .addOption(new Option('--watchdog <address>', 'request this monitor every minute').env('SYNOD_WATCHDOG_URL'))
     .action(async (flags) => printLine(await (await import('./install/init')).init(flags)));
   clusterCommand(program, 'deploy', 'install or update the hosts over ssh, and restart them in turn')
     .argument('[hosts...]', 'only these hosts (default: all). USER@HOST logs in as that user from now on, with sudo')
@@ -479,9 +486,16 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
         'for',
       ),
     )
+    .addOption(
+      new Option('--public', 'replace a damaged public.json, from the key files').conflicts([
+        'for',
+        'remove',
+        'addresses',
+      ]),
+    )
     .action(async (flags) => printLine(await (await import('./maintain/keygen')).keygen(flags)));
   clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
-    .option('--repair', 'with a single server: save what can be saved, and report what is lost')
+    .option('--repair', 'repair from the other copies on this host; with a single server, save what can be saved')
     .option('--from <backup>', 'with --repair: replace damaged data from this backup')
     .option('--at <time>', `with --from: ${AT}`, moment)
     .option('--accept-loss', 'with --repair: discard damaged messages, although a backup may have them')
@@ -513,6 +527,7 @@ function dataCommands(program: Command): void {
         .argParser(wholeNumber(1, 65_535))
         .conflicts('withoutMajority'),
     )
+    .option('--accept-loss', 'leave out damaged messages, although a server that does not answer may have them')
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .action(async (folder, flags) => {
       if (flags.log) setLogFormat(flags.log);

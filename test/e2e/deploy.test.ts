@@ -4,6 +4,7 @@ import {
   chmodSync,
   cpSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readFileSync,
   renameSync,
@@ -13,6 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { FORMAT, OLDEST_FORMAT } from '../../src/store/journal/folder';
 import { synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
 import { testWith } from '../support/harness/programs';
@@ -115,6 +117,41 @@ test.each([
     expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
   },
 );
+
+/** Lets the fake ssh really run the checks that match `pattern`, on host c, with a test folder as the service's folder. */
+function checking(pattern: string): string {
+  return `c*boot_id*) echo "$script" | grep -F -- '${pattern}' | sed 's,/var/lib/synod,${at('home')},g' | sh && echo $host;;`;
+}
+
+test.each([
+  [OLDEST_FORMAT - 1, 'c.example.org: has data that are too old'],
+  [FORMAT + 1, 'c.example.org: has data of a newer version'],
+])('an upgrade changes no host if a stopped one has data of format %i', (format, why) => {
+  mkdirSync(at('home/server-3'), { recursive: true });
+  const withFormat = (found: number, ...options: string[]) => {
+    writeFileSync(at('home/server-3/owner.json'), JSON.stringify({ format: found }));
+    return deploy(`*is-active*) exit 3;; ${checking('owner.json')}`, 'mine', ...options);
+  };
+  const { status, stderr, log } = withFormat(format, '--upgrade');
+  expect([status, stderr]).toEqual([1, expect.stringContaining(why)]);
+  expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
+  expect(withFormat(format < FORMAT ? OLDEST_FORMAT : FORMAT).status).toBe(0);
+});
+
+test("a deploy replaces a host's damaged public.json, and does not take that host for another cluster's", () => {
+  cpSync(at('mine/c.example.org'), at('home'), { recursive: true });
+  writeFileSync(at('home/keys/public.json'), '');
+  expect(deploy(checking(' -e /var/lib/synod/cluster.json ] || grep')).stderr).toBe('');
+  rmSync(at('home/keys'), { recursive: true });
+  expect(deploy(checking(' -e /var/lib/synod/cluster.json ] || grep')).stderr).toContain('has another cluster');
+});
+
+test('a deploy logs in to no host if a key file that it would copy is damaged', async () => {
+  await synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('damaged')]);
+  writeFileSync(at('damaged/keys/server-2.key'), '{');
+  const stderr = expect.stringContaining('server-2.key: is damaged');
+  expect(deploy('', 'damaged')).toMatchObject({ status: 78, stderr, log: [''] });
+});
 
 test('a port that is in use on the last host stops the deploy before any host gets a file', () => {
   const { status, stderr, log } = deploy(`c*probe*ports*) echo '{"problem":"port 80 is in use"}';;`);
@@ -232,6 +269,26 @@ test('a deploy copies the recovery key for a bucket backup, makes a backup folde
   expect(deployWith('s3://chat').log.filter((line) => line.endsWith('gets keys/recovery.key'))).toHaveLength(3);
   expect(deployWith('/mnt/chat').log.filter((line) => line.includes('install.sh /mnt/chat'))).toHaveLength(3);
   expect(deployWith('/root/chat')).toMatchObject({ status: 2, log: [''] });
+});
+
+test('init with a bucket, mail and a pager can be repeated after the bucket was unreachable, and a deploy then copies all secrets', async () => {
+  const services = ['--backup', 's3://chat', '--mail', 'smtp://chat@mail.example.org', '--mail-from', 'a@example.org'];
+  const bucket = new FakeBucket();
+  const env = { ...process.env, ...(await bucket.start()), SYNOD_MAIL_PASSWORD: 'p', SYNOD_PUSHOVER_TOKEN: 't' };
+  const init = (more: object) =>
+    synod(['init', ...flags, ...services, '--pushover', '--admin', 'A'.repeat(43), '--out', at('all')], '', {
+      ...env,
+      ...more,
+    });
+  const failed = await init({ AWS_ENDPOINT_URL: 'http://127.0.0.1:1' });
+  const wasWritten = existsSync(at('all'));
+  const repeated = await init({});
+  bucket.stop();
+  expect([failed.status, wasWritten, repeated.status]).toEqual([69, false, 0]);
+  expect(repeated.stderr).toContain(at('all/keys/recovery.key'));
+  const { log } = deploy('', 'all');
+  for (const name of ['recovery.key', 'mail.password', 'pushover.token'])
+    expect(log.filter((line) => line.endsWith(`gets keys/${name}`))).toHaveLength(3);
 });
 
 test('a deploy fails, and says why, if a host serves but cannot back up', async () => {

@@ -20,8 +20,10 @@ function write(name: string, content: string): string {
 
 const node = (...words: string[]) => spawnSync(process.execPath, words, { cwd: folder, env: {}, encoding: 'utf8' });
 
-test('an unpacked release needs only Node to run, and contains every file that a deploy copies', () => {
+test('a release matches its checksum file, needs only Node to run, and contains every file that a deploy copies', () => {
   const file = execFileSync(process.execPath, [path.join(ROOT, 'scripts/release.js'), folder], { encoding: 'utf8' });
+  const checked = execFileSync('sha256sum', ['-c', `${file.trim()}.sha256`], { cwd: folder, encoding: 'utf8' });
+  expect(checked).toBe(`synod-${VERSION}.tar.gz: OK\n`);
   execFileSync('tar', ['-xzf', file.trim(), '-C', folder]);
   const root = path.join(folder, `synod-${VERSION}`);
   const bin = path.join(root, 'src/bin.js');

@@ -17,10 +17,11 @@ import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
 import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
-import { PERMIT } from '../../store/journal/folder';
+import { FORMAT, OLDEST_FORMAT, OWNER, PERMIT } from '../../store/journal/folder';
 import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf, print } from '../common/context';
 import { usageError } from '../common/errors';
+import { checkKeyFiles } from '../common/security';
 import { forgetMemberChanges } from '../data/backup';
 import { sitesOf } from '../hosts/caddyfile';
 import { checkOwnCertificate, OWN_FILES, tlsPath } from '../hosts/certificates';
@@ -91,6 +92,7 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   checkPagerSecrets(config);
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
+  checkKeyFiles(config);
   rememberUsers(config.file, logins);
   await checkHosts(config, hosts, flags);
   if (restore === undefined) await deployTo(config, hosts, flags);
@@ -228,7 +230,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const hasCaddyfile = sitesOf(config, host) !== undefined;
   const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
   // Keys are replaced one at a time, so a host that belongs to this cluster has at least one of the current public
-  // keys.
+  // keys. All its key files are searched, because one of them may be damaged.
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
@@ -253,7 +255,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ],
     ...(hasCaddyfile && config.certificates === 'local' ? localCaRequirementsOf(config) : []),
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
-    [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
+    [`[ ! -e ${HOME}/${FILE} ] || grep -qrF ${anyKey} ${HOME}/${KEYS}`, `has another cluster; ${moveAway}`],
     recovery !== undefined && [
       `[ ! -e ${hostRecovery} ] || grep -o '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${recovery}`,
       `has a different ${hostRecovery}, which is needed to read its backup; copy that file to ${recoveryFileOf(config)}, or move it away`,
@@ -267,12 +269,31 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
       `[ ${generation} -le ${config.generation ?? 0} ]`,
       `has a newer ${FILE}; use the newest copy. If a restore left this host out, stop synod there and move ${HOME} away`,
     ],
+    ...(flags.restore ? [] : formatRequirementsOf(config)),
     !flags.upgrade && [
       `[ ! -e ${SYNOD} ] || (cd ${PACKAGE} && cat ${BUILD_FILES.join(' ')}) | sha256sum | grep ${build}`,
       'has another version of Synod; use that one here, or run synod deploy --upgrade',
     ],
   ];
   return all.filter((one) => one !== false);
+}
+
+/** Checks that this version can read a host's data. The format is read from the data folders, because the servers may be stopped. */
+function formatRequirementsOf({ servers, file }: ClusterConfig): readonly Requirement[] {
+  const top = path.dirname(path.resolve(file));
+  const onHost = (dataDir: string) => (dataDir.startsWith(`${top}/`) ? HOME + dataDir.slice(top.length) : dataDir);
+  const owners = servers.map(({ dataDir }) => shellWord(`${onHost(dataDir)}/${OWNER}`)).join(' ');
+  const formats = `grep -hsoP '"format": *\\K\\d+' ${owners}`;
+  return [
+    [
+      `${formats} | awk '$1 < ${OLDEST_FORMAT} { exit 1 }'`,
+      'has data that are too old for this version of Synod; upgrade through 0.5.0 first (docs/how-to/upgrade.md)',
+    ],
+    [
+      `${formats} | awk '$1 > ${FORMAT} { exit 1 }'`,
+      'has data of a newer version of Synod; deploy that version, or go back with --restore (docs/how-to/upgrade.md)',
+    ],
+  ];
 }
 
 /**

@@ -69,6 +69,12 @@ export function hostsSteps(config: ClusterConfig): readonly string[] {
   ];
 }
 
+/** The step that tests the backup, the mail server, the pagers and the watchdog, if there are any. */
+export function serviceSteps({ backup, mail, pagers, watchdog, file }: ClusterConfig): readonly string[] {
+  if (!backup && !mail && !watchdog && pagers.length === 0) return [];
+  return ['Once it runs, test its services:', `  ${ownName()} doctor --config ${shellWord(path.dirname(file))}`];
+}
+
 /** The ports and DNS records that several hosts need, and a warning about names that get no certificate. */
 export function networkSteps(config: ClusterConfig): readonly string[] {
   const { url, gateway } = config;

@@ -1,7 +1,7 @@
 /** `synod init`: creates the configuration and the keys of a new cluster, on one host or on several. */
 
 import { existsSync } from 'node:fs';
-import { readdir, writeFile } from 'node:fs/promises';
+import { readdir, rm, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { nickName } from '../../chat/values/names';
@@ -9,8 +9,9 @@ import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } 
 import { makeKeys } from '../../config/keys/generate';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { identityFile, resetIdentityIn } from '../../config/keys/identity';
+import { createSecretFile, OWNER_ONLY } from '../../config/keys/text-file';
 import { defaultLimits } from '../../config/limits';
-import { loadConfig } from '../../config/load';
+import { checkConfig, loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
 import {
   A_URL,
@@ -18,6 +19,7 @@ import {
   clusterSchema,
   hostOf,
   isAddress,
+  isBucket,
   isLoopbackHost,
   isWebAppUrl,
   MAX_PORT,
@@ -44,10 +46,11 @@ import {
   writeHostFiles,
 } from '../hosts/host-folders';
 import { permitAll } from '../maintain/keygen';
-import { hostsSteps, localSteps, oneHostSteps } from './init-steps';
+import { channelSecretsOf, checkBucket, OPTION_OF, type ServiceFlags, servicesOf } from './init-services';
+import { hostsSteps, localSteps, oneHostSteps, serviceSteps } from './init-steps';
 import { rememberUsers, withoutUser } from './ssh';
 
-export interface InitFlags extends IdentityFlags {
+export interface InitFlags extends IdentityFlags, ServiceFlags {
   /** The number of servers: 1, 3, 5 or 7. */
   readonly servers?: number;
   /** One host for each server, comma-separated, by names that the other hosts can resolve. By default all run on this host. */
@@ -85,7 +88,7 @@ const SYSTEM_USERS = ['root', 'node', 'synod'];
 /**
  * Creates `out/cluster.json`, all keys, and a data folder for each server. For several hosts, creates a folder for each
  * of them instead, with the configuration and the keys that this host needs. Creates nothing if any of it exists
- * already.
+ * already, and leaves nothing that keeps the command from being repeated if it fails.
  * @returns what to tell the user
  * @throws ExitError `usage`: a wrong number of servers, a bad name, or ports above 65535. `failure`: something exists
  * already, or cannot be written. `system`: no permission
@@ -114,18 +117,27 @@ export async function init(flags: InitFlags): Promise<string> {
   const config = { $schema: `./${SCHEMA}`, ...configurationOf(flags, hosts, balancers, people) };
   const file = path.join(out, FILE);
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
-  await refuseExisting(out, [FILE, SCHEMA, ...(isHere && url ? HOST_FILES : [])], [KEYS, ...folders]);
+  const files = [FILE, SCHEMA, ...(isHere && url ? HOST_FILES : [])];
+  await refuseExisting(out, files, [KEYS, ...folders]);
+  const written = checkConfig(file, config);
+  const secrets = channelSecretsOf(written);
+  if (flags.backup && isBucket(flags.backup)) await checkBucket(written, flags.backup);
+  let isOurs = false;
   try {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
-    await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
+    // The URLs of the watchdog and the pagers may contain secrets.
+    const mode = config.watchdog || config.pagers ? OWNER_ONLY : undefined;
+    await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx', mode });
+    isOurs = true;
     await copyFromOps(SCHEMA, out);
-    const written = loadConfig(file);
     rememberUsers(file, flags.hosts?.split(',').map((word) => word.trim()) ?? []);
     if (written.certificates === 'own') makeFolder(tlsPath(written), BY_UMASK);
     await makeKeys(written);
     if (admin)
       resetIdentityIn(targetOf({ config: file, key: keyFileOf(written, CLIENT) }), flags.identity ?? identityFile());
     makeGatewaySecret(gatewaySecretFile(written), secret);
+    for (const [name, text] of secrets) createSecretFile(name, `${text}\n`);
+    if (written.backup) await (await import('../hosts/recovery')).recoveryOf(written);
     if (isHere) await permitAll(written);
     if (isHere && url) await writeHostFiles(written, THIS_HOST, out);
     for (const host of isHere ? [] : hostsIn(written)) {
@@ -133,15 +145,19 @@ export async function init(flags: InitFlags): Promise<string> {
       await permitAll({ ...copy, servers: copy.servers.filter(({ pub }) => hostOf(pub) === host) });
     }
   } catch (cause) {
-    throw cannotWrite(file, cause);
+    // If another init has created the configuration meanwhile, the files are not this one's to remove.
+    const made = isOurs ? [...files, KEYS, ...folders] : [];
+    await Promise.allSettled(made.map((name) => rm(path.join(out, name), { recursive: true })));
+    throw cause instanceof ExitError ? cause : cannotWrite(file, cause);
   }
-  if (isHere && url) return oneHostSteps(loadConfig(file), url).join('\n');
+  if (isHere && url) return [...oneHostSteps(written, url), ...serviceSteps(written)].join('\n');
   const where = isHere ? ' on this host' : `, a server on each of ${hosts.join(', ')}`;
   const who = flags.open ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
   return [
     `${file}: a new cluster of ${hosts.length}${where}, ports ${ports}`,
     admin ? `${who}. Its first admin has the public key ${admin}.` : `${who}.`,
-    ...(isHere ? localSteps : hostsSteps)(loadConfig(file)),
+    ...(isHere ? localSteps : hostsSteps)(written),
+    ...serviceSteps(written),
   ].join('\n');
 }
 
@@ -195,7 +211,7 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
 
 /** Builds the content of cluster.json. Ports are unique even across hosts, because two names may refer to the same host. */
 export function configurationOf(
-  { basePort, storage, cluster, open, url, certificates, hosts: named }: InitFlags,
+  { basePort, storage, cluster, open, url, certificates, hosts: named, ...services }: InitFlags,
   hosts: readonly string[],
   count: number,
   people: { readonly firstAdmin?: string },
@@ -220,6 +236,7 @@ export function configurationOf(
     certificates: certificates ?? (isPrivate ? 'local' : undefined),
     ...(url && { gateway: gatewayFor(url, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
+    ...servicesOf(services),
     servers: hosts.map((host, index) => ({
       id: index + 1,
       pub: address(host, PORTS_EACH * (index + 1)),
@@ -234,6 +251,9 @@ export function configurationOf(
     throw usageError(
       `--base-port ${basePort}: too high, as the gateway's two ports would be above ${MAX_PORT}; choose a lower one`,
     );
+  // The value of a service's option is not shown, because it may contain a secret.
+  const option = OPTION_OF[showPath(issue.path)];
+  if (option) throw usageError(`${option}: is missing or invalid; allowed: ${issue.message}`);
   const key = issue.path[0] === 'people' ? 'admin' : showPath(issue.path);
   const found = key === 'admin' ? people.firstAdmin : Reflect.get(config, key);
   throw usageError(`--${key} ${found}: allowed: ${issue.message}`);
