@@ -1,15 +1,15 @@
 /** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
 
 import { makeKeyFor, makeKeys, removeKeyOf, restorePublicKeys, updateAddresses } from '../../config/keys/generate';
-import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
+import { BALANCER, CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
 import { keygenCommand, publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
-import type { ClusterConfig } from '../../config/schema';
+import { type ClusterConfig, isBucket } from '../../config/schema';
 import { type ConfigFlags, configOf } from '../common/context';
 import { otherMembers } from '../common/folders';
 import { updateHostFolders } from '../hosts/host-folders';
 
 export interface KeygenFlags extends ConfigFlags {
-  /** Whose key to generate: `balancer`, `server-N` or `client`. If omitted, all keys are generated, unless they exist. */
+  /** Whose key to generate: `balancer`, `server-N`, `client` or `recovery`. If omitted, all keys are generated, unless they exist. */
   readonly for?: string;
   /** A server that has left, whose key is to be removed. */
   readonly remove?: string;
@@ -28,7 +28,8 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
   const summary = await change(config, flags);
   if (config.backup) await (await import('../hosts/recovery')).recoveryOf(config);
   if (flags.for || flags.remove || flags.addresses || flags.public || config.backup) await updateHostFolders(config);
-  return summary;
+  const isRevoking = flags.remove !== undefined || flags.for === CLIENT || flags.for === BALANCER;
+  return isRevoking && isBucket(config.backup?.to) ? `${summary}\n${REPLACE_RECOVERY_KEY}` : summary;
 }
 
 async function change(config: ClusterConfig, flags: KeygenFlags): Promise<string> {
@@ -51,6 +52,7 @@ async function change(config: ClusterConfig, flags: KeygenFlags): Promise<string
     readPublicKeys(config, []);
     return `${config.cluster} already has its keys, in ${config.keys}`;
   }
+  if (holder === 'recovery') return (await import('../hosts/recovery')).replaceRecoveryKey(config);
   await makeKeyFor(config, holder);
   const known = readPublicKeys(config, []);
   const without = partsOf(config).filter((part) => !known.has(part));
@@ -74,6 +76,8 @@ export async function permitAll({ storage, servers }: ClusterConfig): Promise<vo
 
 const COPY_PUBLIC_KEYS =
   'Copy public.json to the other hosts of the cluster, if there are any. Running processes read it by themselves.';
+const REPLACE_RECOVERY_KEY =
+  'The backup holds the shared keys. To lock out a host that has left, run synod keygen --for recovery before you deploy.';
 const NEW_KEY_FILE = 'Gateways and terminals need the new client.key, or a new link. Then restart the gateways.';
 
 function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
