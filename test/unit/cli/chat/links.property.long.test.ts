@@ -18,6 +18,7 @@ import { joinedKeyFile, readJoinedKey } from '../../../../src/config/keys/invita
 import { type KeyFile, writeKeyFile } from '../../../../src/config/keys/key-file';
 import { keyText } from '../../../../src/lib/signer';
 import { z85 } from '../../../../src/lib/z85';
+import { newKeyPair } from '../../../../src/protocol/transport/security';
 import type { OpenRequest } from '../../../../src/protocol/wire/client';
 import { type Addresses, encodeToClient } from '../../../../src/protocol/wire/frames';
 import { isProof } from '../../../../src/protocol/wire/proof';
@@ -30,7 +31,8 @@ jest.mock('../../../../src/lib/machine', () => ({
   settledWithin: async () => {},
 }));
 
-const [OUR_KEY, THEIR_KEY, CLIENT_KEY] = [1, 2, 3].map((n) => z85(Buffer.alloc(32, n))) as [string, string, string];
+const [OUR_KEY, THEIR_KEY] = [1, 2].map((n) => z85(Buffer.alloc(32, n))) as [string, string];
+const CLIENT_KEYS = newKeyPair();
 const OUR_BALANCER = 'tcp://ours:1';
 const THEIR_BALANCER = 'tcp://theirs:1';
 const NOWHERE = 'tcp://nowhere:1';
@@ -66,7 +68,7 @@ type Step = typeof Step extends fc.Arbitrary<infer Value> ? Value : never;
 
 function linkOf(publicKey: string, [address = '', ...others]: readonly string[], url: string): KeyFile {
   const balancer = { address, others, publicKey };
-  return { cluster: 'team', holder: 'client', publicKey: CLIENT_KEY, secretKey: CLIENT_KEY, balancer, url };
+  return { cluster: 'team', holder: 'client', ...CLIENT_KEYS, balancer, url };
 }
 
 class World {

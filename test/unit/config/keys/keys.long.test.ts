@@ -271,6 +271,8 @@ describe('a list of public keys is refused', () => {
       /not a list of public keys .*: see keys.client/,
     ],
   ])('with an explanation, for a list %s', (_, damage, expected) => {
+    // Beside the key files, some of these lists would be recognised as damaged (damage.test.ts).
+    for (const holder of HOLDERS) rmSync(keyFileOf(config, holder));
     damage();
     expect(() => readPublicKeys(config)).toThrow(expected);
   });
@@ -372,7 +374,7 @@ describe('a keyring', () => {
     expect([keyring.admits('servers', old), keyring.admits('servers', publicKey)]).toEqual([false, true]);
     writeFileSync(publicKeysFile(config), '{');
     await check();
-    expect(told[1]).toMatch(/public\.json: not a list of public keys .*; still using the earlier keys$/);
+    expect(told[1]).toMatch(/public\.json: is damaged, or not a list of public keys .*; still using the earlier keys$/);
     expect(keyring.admits('servers', publicKey)).toBe(true);
     expect(onChange).toHaveBeenCalledTimes(1);
   });
