@@ -51,6 +51,7 @@ const CONNECT =
   'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
 const BACKUP = "a backup's folder, or the recovery file of its bucket";
 const AT = 'use the newest restore point up to this time, such as 2027-01-31T08:00Z';
+const TAKE_OVER = 'restore even if the chat that writes this backup is still running';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const LAST_DAY = "a guest's last day, as YYYY-MM-DD";
 const URL =
@@ -306,6 +307,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--at <time>', `with --restore: ${AT}`, moment)
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
+    .option('--take-over', `with --restore: ${TAKE_OVER}`)
     .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
     .option('--gateway-user <name>', 'for synod.service: with several servers, run the gateway as this system user')
@@ -529,7 +531,18 @@ function dataCommands(program: Command): void {
       'continue the fencing numbers of locks above this; give the same on all hosts',
       wholeNumber(0, 1e15),
     )
-    .action(async (folder, flags) => printLine(await (await import('./data/backup')).restore(folder, flags)));
+    .option('--take-over', TAKE_OVER)
+    .addOption(
+      new Option('--rehearse', 'create a copy that sends nothing, in the new folder that --config names').conflicts([
+        'takeOver',
+        'id',
+        'fenceAbove',
+      ]),
+    )
+    .action(async (folder, flags) => {
+      if (flags.rehearse) return printLine(await (await import('./data/rehearsal')).rehearse(folder, flags));
+      printLine(await (await import('./data/backup')).restore(folder, flags));
+    });
   program
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')

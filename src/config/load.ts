@@ -4,12 +4,23 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type * as z from 'zod';
 import { PAGER_SERVICE_NAMES } from '../chat/values/pager-services';
+import { REHEARSAL } from '../chat/values/rehearsal';
 import { fileProblem } from '../lib/system-errors';
 import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
-import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, isBucket, type OidcConfig } from './schema';
+import {
+  BALANCERS,
+  type ClusterConfig,
+  type ClusterFile,
+  clusterSchema,
+  hostOf,
+  isBucket,
+  isLoopbackHost,
+  listeningAddresses,
+  type OidcConfig,
+} from './schema';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -38,7 +49,17 @@ export function loadConfig(file: string): ClusterConfig {
 export function checkConfig(file: string, written: unknown): ClusterConfig {
   const checked = clusterSchema.safeParse(written);
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((one) => showIssue(file, written, one)));
-  return resolve(file, checked.data);
+  const config = resolve(file, checked.data);
+  return config.cluster === REHEARSAL ? isolated(config) : config;
+}
+
+/** Drops the settings with which a rehearsal would reach other systems (ADR 108). @throws ConfigError if it names another host */
+function isolated(config: ClusterConfig): ClusterConfig {
+  const addresses = [...listeningAddresses(config).keys(), config.url, ...config.balancers.map(({ url }) => url)];
+  const outside = addresses.find((address) => address && !isLoopbackHost(hostOf(address)));
+  if (outside)
+    throw new ConfigError([`${config.file}: found ${outside}, but a rehearsal stays on this machine; use 127.0.0.1`]);
+  return { ...config, backup: undefined, mail: undefined, pagers: [], watchdog: undefined, signIn: undefined };
 }
 
 function resolve(file: string, written: ClusterFile): ClusterConfig {

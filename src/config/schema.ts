@@ -11,6 +11,7 @@ import {
 } from '../chat/values/access-rules';
 import { MAIL_ADDRESS } from '../chat/values/mail';
 import { PAGER_SERVICE_NAMES, PAGER_SERVICES, type PagerService } from '../chat/values/pager-services';
+import { REHEARSAL } from '../chat/values/rehearsal';
 import { attempt } from '../lib/attempt';
 import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
@@ -270,7 +271,7 @@ function areMembers(ids: readonly number[]): boolean {
 export const clusterSchema = object('an object with cluster, servers and balancers', {
   /** Where editors find the JSON Schema of this file (ADR 99). The program ignores it. */
   $schema: file,
-  cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
+  cluster: z.string(A_NAME).regex(new RegExp(`^([\\w.-]{1,64}|${REHEARSAL})$`), A_NAME),
   servers: z.array(server, SIZES).max(MAX_SERVERS, SIZES),
   // Membership history, written by `synod members`. `generation` and `members` are ignored unless `founders` is set.
   founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),

@@ -52,7 +52,8 @@ export type WindowEvent =
   /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string };
 
-export type WindowOpening = Opening & { readonly remembered?: Remembered | undefined };
+export type WindowOpening = Opening &
+  Pick<WindowState, 'isRehearsal'> & { readonly remembered?: Remembered | undefined };
 
 export function openWindow(options: WindowOpening, size: Size, time: number): WindowUpdated {
   const { remembered } = options;
@@ -72,6 +73,7 @@ export function openWindow(options: WindowOpening, size: Size, time: number): Wi
     bareRoom: undefined,
     cluster: options.startsCluster ? EMPTY_PANE : undefined,
     quitWarned: false,
+    isRehearsal: options.isRehearsal,
   };
   return withChat(state, opened);
 }

@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../chat/values/names';
+import { REHEARSAL_NOTICE } from '../chat/values/rehearsal';
 import { namedLabel, nameOf, whoOf } from '../client/text/names';
 import { sanitize } from '../client/text/sanitize';
 import { addOutsiders, formatTyping } from '../ui/attention';
@@ -96,6 +97,11 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const isThreadAlone = panel === 'thread' && screenSize() !== 'wide';
   const notices = (
     <>
+      {chat.isRehearsal && (
+        <div class="banner">
+          <p>{REHEARSAL_NOTICE}</p>
+        </div>
+      )}
       <Outsiders chat={chat} />
       <Banner chat={chat} gateway={gateway} />
       <Uploads chat={chat} />

@@ -3,6 +3,7 @@
 import { hostname } from 'node:os';
 import path from 'node:path';
 import { DEFAULT_ROOM, fold } from '../../chat/values/names';
+import { REHEARSAL, REHEARSAL_NOTICE } from '../../chat/values/rehearsal';
 import type { Mode } from '../../client/commands/entry';
 import type { ConnectOptions } from '../../client/session/client';
 import { parseLink } from '../../client/text/history-location';
@@ -63,6 +64,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
   const { flags, key, greeting = demo?.greeting ?? [] } = await resolveLink(given);
   const target = chatTargetOf(flags, key);
   const { limits, baseLink, byToken } = target;
+  const isRehearsal = target.cluster === REHEARSAL;
   const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
   const replaced =
     flags.join && !flags.anonymous ? await (await import('./sign-in')).prepareKeys(target, flags, flags.join) : [];
@@ -113,6 +115,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
         link: flags.link,
         chatUrls: () => [flags.url ?? [], target.addresses.all()].flat().filter(isWebAppUrl),
         startsCluster: isDemo,
+        isRehearsal,
         demo: demo?.controls,
         // Join the warnings into one multi-line notice, because such a notice stays on the screen until the user dismisses it.
         greeting: [...greeting, [...warned, ...(flags.join === undefined ? [] : [RECOVERY_HINT]), HELP].join('\n')],
@@ -122,6 +125,7 @@ export async function chat(given: ChatFlags, demo?: { greeting: readonly string[
       stopTouching();
       return status;
     }
+    if (isRehearsal) tell(REHEARSAL_NOTICE);
     for (const line of [...greeting, ...ignored]) tell(line);
     status = await runHeadless({
       ...connect,
@@ -195,7 +199,8 @@ function withInvitation(flags: ChatFlags, { code, nick, room }: Invitation): Cha
 
 /** Saves the client key from an accepted invitation link, so that the next chat needs no link. @returns a hint for the user, or '' */
 async function keepKey(key: KeyFile | undefined): Promise<string> {
-  if (!key) return '';
+  // A rehearsal must not become the default chat, or later messages and alerts would go to the copy.
+  if (!key || key.cluster === REHEARSAL) return '';
   const file = joinedKeyFile();
   try {
     makeFolder(path.dirname(file));

@@ -2,6 +2,7 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { REHEARSAL } from '../../chat/values/rehearsal';
 import { formatRefusal } from '../../client/session/refusal';
 import { writeAtomically } from '../../config/keys/text-file';
 import { checkConfig, loadConfig } from '../../config/load';
@@ -49,6 +50,12 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
   // If `stat` fails, reading the path reports a clearer error.
   const isFolder = attempt(() => statSync(named).isDirectory());
   return loadConfig(isFolder ? path.join(named, 'cluster.json') : named);
+}
+
+/** @throws ConfigError if the cluster is a rehearsal, whose data must never reach a backup or the hosts of a real chat */
+export function refuseRehearsal({ cluster, file }: ClusterConfig, command: string): void {
+  if (cluster === REHEARSAL)
+    throw new ConfigError([`${file}: synod ${command} does not work on a rehearsal; name the real chat with --config`]);
 }
 
 /** Validates new content for a configuration file, and writes it. Keeps the file's mode, and a symbolic link. @throws ConfigError */

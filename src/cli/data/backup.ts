@@ -18,16 +18,16 @@ import { type Backup, withBackup } from '../../tools/backup/folder';
 import { copyCluster } from '../../tools/backup/from-cluster';
 import { copyStopped } from '../../tools/backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../tools/backup/restore';
-import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
-import { type ConfigFlags, configOf, idsOf, saveConfig, tell } from '../common/context';
+import { readOptionsOf, withSource } from '../common/backup-source';
+import { type ConfigFlags, configOf, idsOf, print, refuseRehearsal, saveConfig, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
 import { showProgress } from '../common/progress';
 import { hostsIn, keyFilesOf } from '../hosts/host-folders';
-import { recoverSetup } from '../hosts/recovery';
 import { removeStandbyFiles } from '../hosts/standby-file';
 import { isOnThisHost } from '../maintain/verify';
 import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
+import { type TakeOverFlags, watchForLife, withSetup } from './living-chat';
 
 /**
  * A restore warns if the last fencing token (the increasing number issued with each lock) is this far ahead of the clock.
@@ -44,6 +44,7 @@ export interface BackupFlags extends ConfigFlags {
 /** Makes a full backup in `folder`. @returns the summary to print */
 export async function backup(folder: string, flags: BackupFlags): Promise<string> {
   const config = configOf(flags);
+  refuseRehearsal(config, 'backup');
   await refuseOldData(config);
   if (isBucket(folder))
     throw usageError(`${folder}: not a folder; to use a bucket, set backup.to in ${config.file} and run synod backup`);
@@ -94,16 +95,22 @@ function noServer(config: ClusterConfig, what: string): ExitError {
   return usageError(`${config.file}: no server ${what}; name one of ${idsOf(config)} with --id`);
 }
 
-interface RestoreFlags extends ConfigFlags, RestorePointFlags {
+interface RestoreFlags extends ConfigFlags, TakeOverFlags {
   readonly id?: number;
   readonly fenceAbove?: number;
 }
 
-/** Fills the data folders of this host's servers from a backup. @returns the summary and the advice to print */
-export async function restore(source: string, flags: RestoreFlags): Promise<string> {
-  const isNew = await recoverSetup(source, flags);
+/** Fills the data folders of this host's servers from a backup. @returns the advice to print */
+export function restore(source: string, flags: RestoreFlags): Promise<string> {
+  return withSetup(source, flags, (isNew) => restoreHere(source, flags, isNew));
+}
+
+/** @param isNew whether the configuration has just been recovered from the backup */
+async function restoreHere(source: string, flags: RestoreFlags, isNew: boolean): Promise<string> {
   const config = configOf(flags);
   if (isNew && hostsIn(config).length > 1) {
+    const refuseLivingChat = await watchForLife(source, config, flags);
+    await refuseLivingChat();
     const deploy = `synod deploy --restore ${shellWord(source)} --config ${shellWord(config.file)}`;
     throw new ExitError(
       EXIT.failure,
@@ -115,15 +122,19 @@ export async function restore(source: string, flags: RestoreFlags): Promise<stri
   const folders = here.map((server) => ({ dataDir: server.dataDir, identity: identityOf(config, server) }));
   await refuseUsedFolders(folders);
   refuseUnrestorable(config);
-  removeStandbyFiles(config);
+  const refuseLivingChat = await watchForLife(source, config, flags, here.length < config.servers.length);
+  const beforeWriting = async (verified: Snapshot) => {
+    print(`${source}: ${contentOf(verified)}`);
+    await refuseLivingChat();
+    removeStandbyFiles(config);
+  };
   const snapshot = await withSource(source, readOptionsOf(flags), (from) =>
-    restoreBackup(from, folders, flags.fenceAbove),
+    restoreBackup(from, folders, flags.fenceAbove, beforeWriting),
   );
   const { time, lastNumber, logId } = snapshot.chat;
-  const messages = [
-    `${source}: ${contentOf(snapshot)}`,
-    ...here.map(({ id, dataDir }) => `server ${id}: restored into ${dataDir}, from backup ${originOf(logId)}`),
-  ];
+  const messages = here.map(
+    ({ id, dataDir }) => `server ${id}: restored into ${dataDir}, from backup ${originOf(logId)}`,
+  );
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
   const undone = [
     `all that happened after ${new Date(time).toISOString()} is undone:`,

@@ -17,7 +17,7 @@ import { type Destination, FolderDestination } from '../../tools/backup/destinat
 import { expiredOf, RestorePoints } from '../../tools/backup/restore-points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
 import { bucketOf } from '../common/backup-source';
-import { type ConfigFlags, configOf, print, tell } from '../common/context';
+import { type ConfigFlags, configOf, print, refuseRehearsal, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { showProgress } from '../common/progress';
 import { type Connecting, requestFrom } from '../common/server-requests';
@@ -60,6 +60,7 @@ interface Writer {
  */
 export function writerOf(flags: ConfigFlags): Writer {
   const config = configOf(flags);
+  refuseRehearsal(config, 'backup');
   becomeOwnerOf(path.dirname(config.file));
   const backup = backupConfigOf(config);
   const isHere = belongsHere(config);

@@ -1,7 +1,6 @@
 /** `synod demo`: starts a temporary three-server cluster, bots, the web app and a chat window. Closing the window stops them all. */
 
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fold } from '../../chat/values/names';
@@ -18,6 +17,7 @@ import { targetOf } from '../chat/target';
 import { withUserSession } from '../chat/user-session';
 import { configOf, tell } from '../common/context';
 import { usageError } from '../common/errors';
+import { freePorts } from '../common/free-ports';
 import { rescue } from '../common/rescue';
 import { init } from '../install/init';
 import { connectBots, conversation, monitor, talk } from './bots';
@@ -31,10 +31,6 @@ const SERVERS = ['server 1', 'server 2', 'server 3'];
 const BALANCERS = ['balancer 1', 'balancer 2'];
 /** Two ports for each server and balancer, one for the user's phone, and a last one for the web app. */
 const PORTS = 2 * (SERVERS.length + BALANCERS.length) + 2;
-/** This range is below Linux's ephemeral ports, so that an outgoing connection cannot take a server's port. */
-const FIRST_PORT = 20_000;
-const LAST_PORT = 32_000;
-const PORT_TRIES = 50;
 
 /** Runs `synod demo`. @returns the exit status of the chat */
 export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promise<number> {
@@ -46,7 +42,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   const folder = await makeDemoFolder(tmpdir());
   const processes = new DemoProcesses(folder);
   try {
-    const basePort = await freePorts();
+    const basePort = await freePorts(PORTS);
     const identity = flags.identity ?? path.join(folder, 'identity.pem');
     const admin = keyText(signerFor({ identity }).key);
     await init({ servers: SERVERS.length, balancers: BALANCERS.length, basePort, out: folder, open: true, admin });
@@ -91,29 +87,6 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   } finally {
     await processes.stop();
   }
-}
-
-/**
- * Finds `PORTS` consecutive free ports.
- * @returns the first of them
- * @throws ExitError
- */
-async function freePorts(): Promise<number> {
-  for (let tries = 0; tries < PORT_TRIES; tries += 1) {
-    const first = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT - FIRST_PORT));
-    const free = await Promise.all(Array.from({ length: PORTS }, (_, offset) => isFree(first + offset)));
-    if (free.every(Boolean)) return first;
-  }
-  const between = `between ${FIRST_PORT} and ${LAST_PORT}`;
-  throw new ExitError(EXIT.system, `127.0.0.1: found no ${PORTS} free ports in a row ${between}; try again`);
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
 }
 
 /**

@@ -4,7 +4,7 @@
  * the keys that all hosts share. With both, the recovery file alone is enough to rebuild the cluster.
  */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { channelSecretFiles } from '../../config/keys/channel-secrets';
@@ -126,30 +126,41 @@ export async function readSetup(points: RestorePoints, options: ReadOptions): Pr
   throw new ExitError(EXIT.data, `${points.destination.place}: the backup's copy of the keys is damaged; ${advice}`);
 }
 
+/** Like `readSetup`, for the backup that the user has named. @returns undefined for a folder, which has no configuration */
+export async function setupIn(source: string, flags: RestorePointFlags) {
+  if (!isRecoveryFile(source)) return undefined;
+  return readSetup(await RestorePoints.open(await bucketOf(readRecovery(source))), readOptionsOf(flags));
+}
+
 /**
  * If --config names a folder without a configuration, and `source` is a recovery file, fills that folder from the bucket.
- * @returns whether it did
+ * @returns a function that removes those files again; undefined if none were written
  * @throws ExitError, ConfigError, StorageError
  */
-export async function recoverSetup(source: string, flags: ConfigFlags & RestorePointFlags): Promise<boolean> {
+export async function recoverSetup(source: string, flags: ConfigFlags & RestorePointFlags) {
   const named = flags.config ?? process.env.SYNOD_CONFIG;
-  if (!named) return false;
+  if (!named) return undefined;
   const file = named.endsWith('.json') || isRecoveryFile(named) ? named : path.join(named, FILE);
-  if (existsSync(file)) return false;
+  if (existsSync(file)) return undefined;
   if (!isBucket(source) && !existsSync(source))
     throw new ExitError(EXIT.data, `${source}: not found; name the folder of a backup, or a recovery file`);
-  if (!isRecoveryFile(source)) return false;
-  const recovery = readRecovery(source);
-  const setup = await readSetup(await RestorePoints.open(await bucketOf(recovery)), readOptionsOf(flags));
+  const setup = await setupIn(source, flags);
+  if (!setup) return undefined;
   const config = checkConfig(file, setup.config);
   const write = (name: string, text: string) =>
     inFolder(name, 'cannot be written', () => replaceFile(name, text, { flush: true }));
   if (existsSync(publicKeysFile(config)))
     throw new ExitError(EXIT.failure, `${config.keys}: has keys already; name a new folder with --config`);
+  const earlier = existsSync(config.keys) ? readdirSync(config.keys) : [];
   for (const [name, text] of Object.entries(setup.keys)) write(path.join(config.keys, name), text);
-  write(recoveryFileOf(config), formatRecovery(recovery));
+  write(recoveryFileOf(config), formatRecovery(readRecovery(source)));
   for (const holder of partsOf(config)) if (!existsSync(keyFileOf(config, holder))) await makeKeyFor(config, holder);
   write(file, `${JSON.stringify(setup.config, null, 2)}\n`);
   tell(`restored ${file} and its keys`);
-  return true;
+  return () => {
+    rmSync(file);
+    for (const name of readdirSync(config.keys)) if (!earlier.includes(name)) rmSync(path.join(config.keys, name));
+    if (earlier.length === 0) rmdirSync(config.keys);
+    tell(`removed ${file} and its keys again`);
+  };
 }

@@ -18,10 +18,11 @@ import { logOf } from '../../lib/log';
 import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
 import { PERMIT } from '../../store/journal/folder';
-import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
-import { type ConfigFlags, configOf, print } from '../common/context';
+import { readOptionsOf, withSource } from '../common/backup-source';
+import { type ConfigFlags, configOf, print, refuseRehearsal } from '../common/context';
 import { usageError } from '../common/errors';
 import { forgetMemberChanges } from '../data/backup';
+import { type TakeOverFlags, watchForLife, withSetup } from '../data/living-chat';
 import { sitesOf } from '../hosts/caddyfile';
 import { checkOwnCertificate, OWN_FILES, tlsPath } from '../hosts/certificates';
 import {
@@ -37,13 +38,13 @@ import {
 } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
 import { issueLocalRoot, localRootOf, ROOT_FILES, ROOT_NAME, rootKeyHashOf } from '../hosts/local-ca';
-import { recoverSetup, recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
+import { recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
 import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
 import { BUILD_FILES, releaseFiles } from './release';
 import { rememberUsers, Shell, shellsOf, withoutUser } from './ssh';
 
-export interface DeployFlags extends ConfigFlags, RestorePointFlags {
+export interface DeployFlags extends ConfigFlags, TakeOverFlags {
   /** Whether to replace Synod with this version on hosts where it is already installed. */
   readonly upgrade?: boolean;
   /** The folder or recovery file of a backup that replaces the cluster's data. */
@@ -78,8 +79,15 @@ const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/ne
 export async function deploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
   const { restore } = flags;
   if (restore === undefined && flags.at !== undefined) throw usageError('--at: needs --restore');
-  if (restore !== undefined) await recoverSetup(restore, flags);
+  if (restore === undefined && flags.takeOver) throw usageError('--take-over: needs --restore');
+  const run = () => checkAndDeploy(logins, flags);
+  await (restore === undefined ? run() : withSetup(restore, flags, run));
+}
+
+async function checkAndDeploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
+  const { restore } = flags;
   const config = configOf(flags);
+  refuseRehearsal(config, 'deploy');
   refuseServiceFolder(config);
   warnOfOtherCredentials(await recoveryOf(config));
   const all = hostsIn(config);
@@ -118,10 +126,12 @@ function backUp(shell: Shell): void {
   if (status !== 0) throw shell.failure(`serves, but cannot back up: ${errors.replace(/^synod: /, '')}`);
 }
 
-function deployRestored(config: ClusterConfig, hosts: readonly string[], source: string, flags: DeployFlags) {
+async function deployRestored(config: ClusterConfig, hosts: readonly string[], source: string, flags: DeployFlags) {
   refusePartialRestore(config, hosts);
+  const refuseLivingChat = await watchForLife(source, config, flags);
   return withSource(source, readOptionsOf(flags), async (backup) => {
     await backup.load();
+    await refuseLivingChat();
     // If the backup was already extracted into a temporary folder, --at has selected its restore point there, so do not pass --at on to
     // the hosts.
     const at = backup.folder === source ? flags.at : undefined;
@@ -394,7 +404,8 @@ function isRunning(shell: Shell): boolean {
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */
 function restoreAt(shell: Shell, backup: string, { fenceAbove = 0, at }: DeployFlags): string {
-  const options = `--fence-above ${fenceAbove}${at === undefined ? '' : ` --at ${new Date(at).toISOString()}`}`;
+  // The hosts need not look for a living chat, because `deployRestored` has done that.
+  const options = `--take-over --fence-above ${fenceAbove}${at === undefined ? '' : ` --at ${new Date(at).toISOString()}`}`;
   shell.run(`mkdir -pm 700 ${STAGE}`);
   shell.send(backup, ['.'], `${STAGE}/backup`);
   const report = shell.run(`cd ${HOME}; aside=$(mktemp -d before-restore-XXXX)

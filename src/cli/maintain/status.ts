@@ -1,6 +1,7 @@
 /** `synod status`: requests the state of all servers and balancers, and prints it with the checks that fail. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { REHEARSAL, REHEARSAL_NOTICE } from '../../chat/values/rehearsal';
 import { healthFacts, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
@@ -228,6 +229,7 @@ export function showReport(report: ClusterReport): string[] {
       : [server.id, server.state, '-', '-', '-', '-', '-', '-'],
   );
   return [
+    ...(report.cluster === REHEARSAL ? [REHEARSAL_NOTICE] : []),
     head,
     ...balancers.map((one) => `balancer ${balancers.length === 1 ? '' : `${one.id} `}${showBalancer(one)}`),
     ...(newest && newest.files > 0

@@ -1,5 +1,6 @@
 /** Creates the gateway's services that use the cluster: IRC, the web app, the HTTP API and push notifications. */
 
+import { REHEARSAL } from '../../chat/values/rehearsal';
 import type { AddressBook } from '../../client/session/balancers';
 import type { SessionHooks } from '../../client/session/chat-session';
 import { Client, type ConnectOptions } from '../../client/session/client';
@@ -93,7 +94,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     ...hostSide,
     delayMs: limits.gateway.standbyMs,
     isServing: () => upstream.problem === '',
-    session: () => pushes.session,
+    // Without a session, the standby pager gets no list of people to page.
+    session: () => (cluster === REHEARSAL ? undefined : pushes.session),
     urlOf: (link) => linkUrlOf(pageLinks.standbyTokenOf(link)),
   });
   const client = config?.watchdog && new WatchdogClient(config.watchdog.url, thisMachine);

@@ -64,10 +64,16 @@ function waysToHosts(config: ClusterConfig): readonly (readonly [url: string, ho
   });
 }
 
+/** Returns the function that answers a challenge. Only the gateways of one cluster can compute it. */
+function readinessProver(sealer: Sealer): (challenge: string) => string {
+  return (challenge) => sealer.derive(`ready ${challenge}`).toString('hex');
+}
+
 /** Also asks at the addresses that the balancers have reported, because a gateway may have no configuration, or an outdated one. */
-async function isAnyHostReady({ config, addresses }: Target, prove: (challenge: string) => string): Promise<boolean> {
+export async function isAnyHostReady({ config, addresses }: Partial<Target>, sealer: Sealer): Promise<boolean> {
+  const prove = readinessProver(sealer);
   const { isServing } = await import('../../tools/monitor/web-probe');
-  const urls = [config && addressesOf(config), addresses.reported].flatMap((one) => [
+  const urls = [config && addressesOf(config), addresses?.reported].flatMap((one) => [
     one?.url,
     ...(one?.gateways ?? []),
   ]);
@@ -89,12 +95,11 @@ export function hostSideOf(target: Target, chatUrl: () => string, sealer: Sealer
   // Under a name that several hosts share, the link names this host's balancer, so that a proxy can route it here.
   const isShared = config && own && config.balancers.length > 1 && (!ownUrl || ownUrl === baseUrlOf(config.url ?? ''));
   const linkFolder = isShared ? `ack-${own.id}` : 'ack';
-  const proveReadiness = (challenge: string) => sealer.derive(`ready ${challenge}`).toString('hex');
   return {
     host: names.find((name) => !isLoopbackHost(name)) ?? (own ? 'localhost' : hostname()),
     linkUrlOf: (token: string) => `${ownUrl ?? chatUrl()}${linkFolder}/${token}`,
     file: fileOf(config, sealer, log),
-    isAnyHostReady: () => isAnyHostReady(target, proveReadiness),
-    proveReadiness,
+    isAnyHostReady: () => isAnyHostReady(target, sealer),
+    proveReadiness: readinessProver(sealer),
   };
 }

@@ -19,6 +19,7 @@ import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
 import type { Applied } from '../../chat/state/applied';
 import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
 import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../chat/values/outbox';
+import { REHEARSAL } from '../../chat/values/rehearsal';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type {
@@ -114,9 +115,11 @@ export class OutboxRequests {
 
   /** @param isUpgraded false if the poll was that of 0.5.0 */
   onQuery(client: AssignedClient, { channels }: OutboxRequest, isUpgraded: boolean): void {
-    const { chat } = this.context;
+    const { chat, options } = this.context;
     const before = this.gateways.get(client)?.backlogs;
-    const sent = channels.filter((channel) => senderOf(chat, channel) === client.session);
+    // A rehearsal hands out no notifications. The server decides that, because a gateway of 0.5.0 needs no setting to send Web Push.
+    const allowed = options.cluster === REHEARSAL ? [] : channels;
+    const sent = allowed.filter((channel) => senderOf(chat, channel) === client.session);
     const backlogs = new Map(sent.map((channel) => [channel, before?.get(channel) ?? new Backlog(channel, chat)]));
     this.gateways.set(client, { known: this.situation(), isWaiting: true, isUpgraded, backlogs });
   }

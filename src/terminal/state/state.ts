@@ -46,6 +46,8 @@ export interface WindowState {
   /** Undefined while the cluster pane (F2) is closed. */
   readonly cluster: ClusterPane | undefined;
   readonly demo?: DemoPanel | undefined;
+  /** Whether the chat is a rehearsal, which the banner then says. */
+  readonly isRehearsal?: boolean | undefined;
   /** True after Ctrl-X, which changes the meaning of the next key. */
   readonly isPrefixed?: boolean;
   /** True after a first Ctrl-C, so that a second one quits. */

@@ -62,7 +62,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const rest = Math.max(4 + MARGIN, columns - rooms - people - separators);
   const thread = isSplit ? Math.floor((rest - SEPARATOR) / 2) : 0;
   const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
-  const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
+  const banner = (hasConnectionProblem(state.chat) || state.isRehearsal) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const free = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
   const cluster = Math.min(clusterHeight(state), free - Math.min(MIN_ROWS, Math.ceil(free / 4)));
   return { rooms, people, conversation, thread, banner, height: free - cluster, cluster };

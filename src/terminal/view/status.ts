@@ -1,5 +1,6 @@
 /** Renders the banner and the status line, which report connection problems and missing messages. Pure. */
 
+import { REHEARSAL_NOTICE } from '../../chat/values/rehearsal';
 import { missingText } from '../../client/text/events';
 import { counted } from '../../lib/format';
 import { countsOf, formatTyping, formatUnread } from '../../ui/attention';
@@ -42,10 +43,11 @@ function troubleStyle(chat: ChatModel): string {
   return isConnecting(chat) ? SGR.reverse : SGR.loud;
 }
 
-/** The banner: one row as wide as the window. */
+/** The banner: one row as wide as the window. Without a problem, only a rehearsal has one. */
 export function bannerRow(state: WindowState): string {
   const { chat, size } = state;
-  return `${troubleStyle(chat)}${padTo(` ${troubleText(state, '')}`, size.columns)}${SGR.reset}`;
+  const text = hasConnectionProblem(chat) ? troubleText(state, '') : REHEARSAL_NOTICE;
+  return `${troubleStyle(chat)}${padTo(` ${text}`, size.columns)}${SGR.reset}`;
 }
 
 /**

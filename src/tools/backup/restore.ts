@@ -28,11 +28,18 @@ import { type Backup, keepSnapshot, type Progress } from './folder';
 /**
  * Fills unused data folders from a backup.
  * @param fenceAbove the fencing tokens of all future locks are greater than this
+ * @param beforeWriting is called once the backup has been verified, and may throw to leave the folders untouched
  * @returns the backup's snapshot, with the chat that the servers will start from
  * @throws ExitError, StorageError
  */
-export async function restoreBackup(backup: Backup, folders: readonly DataFolder[], fenceAbove = 0): Promise<Snapshot> {
+export async function restoreBackup(
+  backup: Backup,
+  folders: readonly DataFolder[],
+  fenceAbove = 0,
+  beforeWriting?: (snapshot: Snapshot) => Promise<void>,
+): Promise<Snapshot> {
   const snapshot = await backup.load();
+  await beforeWriting?.(snapshot);
   snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
   recordBackup(snapshot.chat, snapshot.round);
   await refuseUsedFolders(folders);

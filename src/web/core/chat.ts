@@ -3,6 +3,7 @@
 import type { Command } from '../../chat/api/commands';
 import { formatAlertStatus } from '../../chat/values/alerts';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../../chat/values/names';
+import { REHEARSAL } from '../../chat/values/rehearsal';
 import { rootOf } from '../../chat/values/replies';
 import type { ByName } from '../../chat/values/room-address';
 import { type Action, post } from '../../client/commands/actions';
@@ -463,6 +464,10 @@ export class Chat {
     };
     const client = this.connect({ outbox, code: '', onEvent });
     client.close();
+  }
+
+  get isRehearsal(): boolean {
+    return this.options.greeting.cluster === REHEARSAL;
   }
 
   /** The chat's configured URL if this page was loaded from a different origin; otherwise undefined. */

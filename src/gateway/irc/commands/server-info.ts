@@ -3,6 +3,7 @@
 import { MAX_PROFILE_UNITS } from '../../../chat/values/display-names';
 import { MAX_WATCHED } from '../../../chat/values/limits';
 import { matches } from '../../../chat/values/names';
+import { REHEARSAL, REHEARSAL_NOTICE } from '../../../chat/values/rehearsal';
 import { whoOf } from '../../../client/text/names';
 import { hexOf, toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
@@ -99,8 +100,9 @@ function isupportTokens({ gateway, uploadToken }: Connection): readonly string[]
   ];
 }
 
-function showMotd({ server }: Connection, { reply }: Pick<Call, 'reply'>): void {
+function showMotd({ server, gateway }: Connection, { reply }: Pick<Call, 'reply'>): void {
   reply.numeric(RPL.MOTDSTART, `- ${server} -`);
+  if (gateway.network === REHEARSAL) reply.numeric(RPL.MOTD, `- ${REHEARSAL_NOTICE}`);
   for (const line of ABOUT) reply.numeric(RPL.MOTD, `- ${line}`);
   reply.numeric(RPL.ENDOFMOTD, 'End of MOTD');
 }
