@@ -60,7 +60,8 @@ export type Token = number;
 
 export const NO_PAYLOAD = new Uint8Array(0);
 
-const ClusterName = textLike(/^[\w.-]{0,64}$/, 'the name of a cluster');
+/** Only the name of a rehearsal has a `~`, so version 0.5.0 cannot talk to one (ADR 108). */
+const ClusterName = textLike(/^[\w.~-]{0,64}$/, 'the name of a cluster');
 /** Identifies a running process: 16 random hexadecimal digits. */
 const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');
 const version = countTo(255);

@@ -117,7 +117,7 @@ export class OutboxRequests {
   onQuery(client: AssignedClient, { channels }: OutboxRequest, isUpgraded: boolean): void {
     const { chat, options } = this.context;
     const before = this.gateways.get(client)?.backlogs;
-    // A rehearsal hands out no notifications. The server decides that, because a gateway of 0.5.0 needs no setting to send Web Push.
+    // A rehearsal hands out no notifications. The server decides that, because any gateway can send Web Push without a setting.
     const allowed = options.cluster === REHEARSAL ? [] : channels;
     const sent = allowed.filter((channel) => senderOf(chat, channel) === client.session);
     const backlogs = new Map(sent.map((channel) => [channel, before?.get(channel) ?? new Backlog(channel, chat)]));

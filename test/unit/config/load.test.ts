@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { REHEARSAL } from '../../../src/chat/values/rehearsal';
 import { loadConfig, REMOVED_SETTINGS } from '../../../src/config/load';
 import { ConfigError } from '../../../src/config/problems';
 import { listeningAddresses } from '../../../src/config/schema';
@@ -462,5 +463,32 @@ describe('the pagers', () => {
   ])('refuse the URL %s in one line that does not show it', (url) => {
     const lines = problems(withPagers({ ntfy: { url } }));
     expect(lines).toEqual([expect.stringMatching(/^pagers.ntfy.url: found ("…"|nothing), allowed: an address like/)]);
+  });
+});
+
+describe('the configuration of a rehearsal', () => {
+  const rehearsal = (settings: object) => written((config) => Object.assign(config, { cluster: REHEARSAL }, settings));
+
+  test('loses every setting that reaches another system', () => {
+    const url = 'https://example.org';
+    const config = load(
+      rehearsal({
+        backup: { to: 's3://bucket/chat' },
+        mail: { url: 'smtp://example.org', from: 'chat@example.org' },
+        pagers: { ntfy: { url }, pushover: {}, webhook: { url } },
+        watchdog: { url },
+        signIn: { oidc: { issuer: url, clientId: 'chat', clientSecretFile: 'secret', anyone: true } },
+      }),
+    );
+    expect(config).toEqual(load(rehearsal({})));
+  });
+
+  test.each([
+    { url: 'https://chat.example.org' },
+    { balancer: { clients: 'tcp://node1:7300', servers: 'tcp://127.0.0.1:7301' } },
+    { balancer: { clients: 'tcp://127.0.0.1:7300', servers: 'tcp://127.0.0.1:7301', url: 'https://a.example.org' } },
+    { servers: [{ id: 1, pub: 'tcp://127.0.0.1:7302', rep: 'tcp://10.0.0.1:7303', dataDir: 'server-1' }] },
+  ])('is refused if it names another host: %j', (settings) => {
+    expect(problems(rehearsal(settings))).toEqual([expect.stringContaining('a rehearsal stays on this machine')]);
   });
 });
