@@ -133,7 +133,8 @@ testWith(
     for (const args of [['backup'], ['backup', at('full')], ['deploy']])
       expect(await attempt('copy', ...args)).toMatchObject({ status: 78, stderr: expect.stringMatching(/rehearsal;/) });
     await stop('copy');
-    expect(traffic()).toEqual(before);
+    const hasStandbyList = (config: string) => existsSync(at(config, 'server-1.standby'));
+    expect([traffic(), hasStandbyList('copy'), hasStandbyList('mine')]).toEqual([before, false, true]);
 
     const { bin } = installRelease(folder);
     const refusalOf = (program: string) =>

@@ -53,7 +53,7 @@ export async function withSetup<Result>(
 }
 
 /**
- * Notes the restore points that exist before a backup is read.
+ * Notes the newest restore point before a backup is read.
  * @param isPartial whether the configuration has other servers, which are restored separately
  * @returns the check to run once the backup has been read. It throws a `LivingChatError`
  */
@@ -61,13 +61,9 @@ export async function watchForLife(source: string, config: ClusterConfig, flags:
   const isFullBackup = existsSync(path.join(source, LABEL));
   if (flags.takeOver || isFullBackup) return async () => {};
   const destination = await destinationAt(source);
-  const known = new Set((await RestorePoints.open(destination)).all.map(({ name }) => name));
-  const signInBackup = async () => {
-    const points = await RestorePoints.open(destination);
-    for (const point of points.all)
-      if (!known.has(point.name) && (await points.manifestOf(point))) return 'it has just added a restore point';
-    return undefined;
-  };
+  const newestMs = async () => (await (await RestorePoints.open(destination)).newest())?.point.timeMs ?? 0;
+  const beforeMs = await newestMs();
+  const signInBackup = async () => ((await newestMs()) > beforeMs ? 'it has just added a restore point' : undefined);
   return async () => {
     const report = reportOf(config);
     const signs = await Promise.all([signAt(config, report), signAtOriginal(source, flags)]);
