@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { REHEARSAL_NOTICE } from '../../src/chat/values/rehearsal';
 import { watchForLife } from '../../src/cli/data/living-chat';
+import { readGatewaySecret, vapidKeysOf } from '../../src/config/keys/gateway-secret';
 import { loadConfig } from '../../src/config/load';
 import { launchBrowser } from '../support/harness/browser';
 import { synod } from '../support/harness/cluster';
@@ -89,6 +90,16 @@ async function startChat(settings: object = {}): Promise<void> {
   await until('the first backup', () => bucket.points > 0);
 }
 
+async function subscribeAnn(config: string): Promise<void> {
+  const { session: ann, close } = closedLater(openSession(at(config), 1, { nick: 'ann' }));
+  const vapidNow = async () => (await ann.query('push'))?.[0]?.vapid;
+  const { publicKey: vapid } = vapidKeysOf(readGatewaySecret(at(config, 'keys/gateway.secret')));
+  await until('the gateway sends pushes', async () => (await vapidNow()) === vapid);
+  const subscribed = await ann.post(subscribing(config, { ...new Phone().keys, vapid, form: 'web' }));
+  expect(subscribed).toMatchObject({ type: 'ack' });
+  await close();
+}
+
 /** Posts an urgent message to Ann. */
 async function pageAnn(config: string) {
   const { session: bob, close } = openSession(at(config), 2, { nick: 'bob' });
@@ -116,9 +127,8 @@ testWith(
     await until('mail works', async () => (await ann.post({ type: 'set-mailbox', email: 'a@b.org' })).type === 'ack');
     const code = /code is (\S+)/.exec((await mail.mailTo('a@b.org', /^Confirm/)).text)?.[1] ?? '';
     await ann.post({ type: 'confirm-mailbox', code });
-    const [{ vapid = '' } = {}] = (await ann.query('push')) ?? [];
-    await ann.post(subscribing('phone', { ...new Phone().keys, vapid, form: 'web' }));
     await close();
+    await subscribeAnn('mine');
     await must('mine', 'backup');
 
     expect(await must('copy', 'restore', recovery(), '--rehearse')).toContain('people recover USERNAME --server-key');
@@ -129,6 +139,8 @@ testWith(
     const traffic = () => [mail.mails.length, pushes, watchdog.requests.length, bucket.objects.size];
     const before = traffic();
     await start('copy');
+    // The old subscription is for the living chat's Web Push key, so only a new one could be sent to.
+    await subscribeAnn('copy');
     await pageAnn('copy');
     for (const args of [['backup'], ['backup', at('full')], ['deploy']])
       expect(await attempt('copy', ...args)).toMatchObject({ status: 78, stderr: expect.stringMatching(/rehearsal;/) });
