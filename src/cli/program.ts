@@ -540,7 +540,7 @@ function dataCommands(program: Command): void {
       ]),
     )
     .action(async (folder, flags) => {
-      if (flags.rehearse) return printLine(await (await import('./data/rehearsal')).rehearse(folder, flags));
+      if (flags.rehearse) return printLine(await (await import('./install/rehearsal')).rehearse(folder, flags));
       printLine(await (await import('./data/backup')).restore(folder, flags));
     });
   program

@@ -99,7 +99,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     'protocol/wire': ['limits'],
     paxos: ['options'],
-    chat: ['values/limits', 'values/access-rules', 'values/mail', 'values/pager-services'],
+    chat: ['values/limits', 'values/access-rules', 'values/mail', 'values/pager-services', 'values/rehearsal'],
     'protocol/transport': 'types',
   },
   'config/keys': {

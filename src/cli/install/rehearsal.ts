@@ -14,10 +14,10 @@ import { type RestorePointFlags, readOptionsOf, withSource } from '../common/bac
 import type { ConfigFlags } from '../common/context';
 import { usageError } from '../common/errors';
 import { freePorts } from '../common/free-ports';
+import { contentOf } from '../data/backup';
 import { FILE, KEYS, THIS_HOST_FILE } from '../hosts/host-folders';
 import { setupIn } from '../hosts/recovery';
-import { configurationOf } from '../install/init';
-import { contentOf } from './backup';
+import { configurationOf } from './init';
 
 const DATA_FOLDER = 'server-1';
 /** The balancer, the server and the gateway have two ports each, and the last one is the web app's. */
