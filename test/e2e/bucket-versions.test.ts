@@ -2,10 +2,11 @@
 import fc from 'fast-check';
 import { DAY_MS } from '../../src/chat/values/limits';
 import type { RecoveryKey } from '../../src/config/keys/recovery-file';
+import { hashOfContent } from '../../src/store/journal/files';
 import { FORMAT } from '../../src/store/journal/folder';
 import { Bucket, newIdentity } from '../../src/tools/backup/bucket';
 import { chooseRestorePoint, openForReading } from '../../src/tools/backup/reading';
-import { nameOf, RestorePoints } from '../../src/tools/backup/restore-points';
+import { nameOf, RestorePoints, type Verified } from '../../src/tools/backup/restore-points';
 import { FakeBucket } from './bucket';
 
 // Jest cannot load age, which is an ES module. This stand-in puts the key before the content; bucket.test.ts runs the real one.
@@ -112,6 +113,47 @@ describe('a restore reads old versions', () => {
     server.remove(first.manifestKey);
     expect(await restored()).toEqual({ text: 'second', warnings: '' });
     expect((await restored([oldKey], first.timeMs)).text).toBe('first');
+  });
+});
+
+describe('a restore for a time before an attack', () => {
+  /** Writes a manifest that verifies, as anybody can who has the key. */
+  async function forge(name: string, manifest: object, keys = [oldKey]): Promise<void> {
+    const text = JSON.stringify(manifest);
+    await bucketWith(keys).write(name, Buffer.from(`${text}\n${hashOfContent(Buffer.from(name + text))}\n`));
+  }
+
+  test('finds the restore points that were deleted between two remaining ones', async () => {
+    await add('first');
+    const second = await add('second');
+    await add('third');
+    server.remove(second.manifestKey);
+    expect((await restored([oldKey], second.timeMs)).text).toBe('second');
+  });
+
+  test('ignores manifests that were overwritten, or added long after the time in their names', async () => {
+    const { name, timeMs } = await add('genuine');
+    server.aheadMs = DAY_MS;
+    await add('forged');
+    const { manifest } = (await (await RestorePoints.open(bucketWith([oldKey]))).newest()) as Verified;
+    await forge(name, manifest);
+    await forge(`points/${new Date(timeMs + 1000).toISOString().replaceAll(':', '-')}`, manifest);
+    expect(await restored([oldKey], timeMs + 2000)).toEqual({
+      text: 'genuine',
+      warnings: expect.stringContaining('long after'),
+    });
+  });
+
+  test('uses a bucket that was copied, although all its objects were written late', async () => {
+    server.aheadMs = DAY_MS;
+    const { timeMs } = await add('copied');
+    expect(await restored([oldKey], timeMs + 1)).toEqual({ text: 'copied', warnings: '' });
+  });
+
+  test('is not stopped by an invalid manifest that a replaced key has written', async () => {
+    await add('genuine', [newKey, oldKey]);
+    await forge('points/9999-01-01T00-00-00.000Z', {});
+    expect((await restored([newKey, oldKey])).text).toBe('genuine');
   });
 });
 

@@ -15,6 +15,9 @@ export class FakeBucket {
   /** The deleted and overwritten contents of each key, oldest first. */
   readonly oldVersions = new Map<string, readonly Buffer[]>();
   isVersioned = false;
+  /** How far the server's clock is ahead. */
+  aheadMs = 0;
+  private readonly writtenMs = new WeakMap<Buffer, number>();
   /** Whether a plain listing counts deleted keys against its page size, and ends too early, as in SeaweedFS 4.18. */
   countsDeletedKeys = false;
   /** If set, each write gets this status and error code. */
@@ -50,6 +53,7 @@ export class FakeBucket {
   put(key: string, content: Buffer): void {
     this.keepVersion(key);
     this.objects.set(key, content);
+    this.writtenMs.set(content, Date.now() + this.aheadMs);
   }
 
   private keepVersion(key: string): void {
@@ -90,7 +94,7 @@ export class FakeBucket {
       .filter((key) => this.objects.has(key));
     const contents = keys
       .slice(0, PAGE_KEYS)
-      .map((key) => `<Contents>${fieldsOf(key, this.objects.get(key))}</Contents>`);
+      .map((key) => `<Contents>${this.fieldsOf(key, this.objects.get(key))}</Contents>`);
     const next = keys.length > PAGE_KEYS ? `<NextContinuationToken>${keys[PAGE_KEYS - 1]}</NextContinuationToken>` : '';
     return `<ListBucketResult>${contents.join('')}${next}</ListBucketResult>`;
   }
@@ -98,7 +102,7 @@ export class FakeBucket {
   private versionsPage(query: URLSearchParams): string {
     const keys = this.keysFor(query, query.get('key-marker'));
     const entryOf = (key: string, content: Buffer | undefined, id: number | 'current') =>
-      `<Version>${fieldsOf(key, content)}<VersionId>${id}</VersionId><IsLatest>${id === 'current'}</IsLatest></Version>`;
+      `<Version>${this.fieldsOf(key, content)}<VersionId>${id}</VersionId><IsLatest>${id === 'current'}</IsLatest></Version>`;
     const versions = keys.slice(0, PAGE_KEYS).flatMap((key) => {
       const old = (this.oldVersions.get(key) ?? []).map((content, id) => entryOf(key, content, id)).reverse();
       return this.objects.has(key) ? [entryOf(key, this.objects.get(key), 'current'), ...old] : old;
@@ -106,8 +110,9 @@ export class FakeBucket {
     const next = `<IsTruncated>true</IsTruncated><NextKeyMarker>${keys[PAGE_KEYS - 1]}</NextKeyMarker>`;
     return `<ListVersionsResult>${versions.join('')}${keys.length > PAGE_KEYS ? next : ''}</ListVersionsResult>`;
   }
-}
 
-function fieldsOf(key: string, content: Buffer | undefined): string {
-  return `<Key>${key}</Key><LastModified>${new Date().toISOString()}</LastModified><Size>${content?.length}</Size>`;
+  private fieldsOf(key: string, content: Buffer = Buffer.alloc(0)): string {
+    const modified = new Date(this.writtenMs.get(content) ?? Date.now()).toISOString();
+    return `<Key>${key}</Key><LastModified>${modified}</LastModified><Size>${content.length}</Size>`;
+  }
 }

@@ -4,7 +4,7 @@
  */
 import { statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { type BackupFigures, type BackupReport, MAX_REPORT_UNITS } from '../../chat/values/backup-report';
+import { type BackupReport, MAX_REPORT_UNITS } from '../../chat/values/backup-report';
 import { clipped } from '../../chat/values/text';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
@@ -77,15 +77,9 @@ export async function recordBackup(
  * Sends the result of a backup or restore test to all servers.
  * @param error the failure; undefined on success
  */
-export async function recordResult(
-  config: ClusterConfig,
-  transport: Connecting,
-  subject: string,
-  error?: unknown,
-  figures?: BackupFigures,
-) {
+export async function recordResult(config: ClusterConfig, transport: Connecting, subject: string, error?: unknown) {
   const problem = error === undefined ? '' : (toExitError(error)?.message ?? String(error));
-  const report = { ...figures, subject, problem: clipped(problem, MAX_REPORT_UNITS), isOnDataDisk: false };
+  const report = { subject, problem: clipped(problem, MAX_REPORT_UNITS), isOnDataDisk: false };
   await healthOf(config, transport, report);
 }
 

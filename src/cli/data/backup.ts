@@ -132,10 +132,10 @@ async function restoreHere(source: string, flags: RestoreFlags, isNew: boolean):
   const folders = here.map((server) => ({ dataDir: server.dataDir, identity: identityOf(config, server) }));
   await refuseUsedFolders(folders);
   refuseUnrestorable(config);
-  const refuseLivingChat = await watchForLife(source, config, flags, here.length < config.servers.length);
+  const refuseLivingChat = await watchForLife(source, config, flags);
   const beforeWriting = async (verified: Snapshot) => {
     print(`${source}: ${contentOf(verified)}`);
-    await refuseLivingChat();
+    await refuseLivingChat(here.length < config.servers.length ? verified.chat.logId : undefined);
     removeStandbyFiles(config);
   };
   const snapshot = await withSource(source, readOptionsOf(flags), (from) =>

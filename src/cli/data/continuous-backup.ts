@@ -16,7 +16,7 @@ import type { ServerStatus } from '../../protocol/wire/peer';
 import { addRestorePoint } from '../../tools/backup/continuous';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
 import { timeOf } from '../../tools/backup/reading';
-import { expiredOf, type RestorePoint, RestorePoints } from '../../tools/backup/restore-points';
+import { type RestorePoint, RestorePoints } from '../../tools/backup/restore-points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
 import { bucketOf } from '../common/backup-source';
 import { type ConfigFlags, configOf, print, refuseRehearsal, tell } from '../common/context';
@@ -176,12 +176,12 @@ async function run(writer: Writer, transport: Connecting, health: Health, isSche
     setup: isBucket(to) ? setupOf(config) : undefined,
     checkedShare: isScheduled ? everyMinutes / scrubMinutes : Number(hasFailed(restoreTestOf(subject))),
     progress: showProgress,
-    makeRoom: async (nowMs) => {
+    makeRoom: async (nowMs, uploading) => {
       // A failed run may have left objects that no restore point needs, and that fill the destination.
-      const isWorthwhile = hasFailed(subject) || expiredOf(points.all, nowMs, keepDays).length > 0;
+      const isWorthwhile = hasFailed(subject) || (await points.hasExpired(nowMs, keepDays));
       if (loss || !isWorthwhile || !mayPrune(await healthOf(config, transport))) return;
       // A failure to delete is reported only afterwards, so that it costs no restore point.
-      await points.prune(nowMs, keepDays).catch((error) => {
+      await points.prune(nowMs, keepDays, uploading).catch((error) => {
         pruningError = error;
       });
     },

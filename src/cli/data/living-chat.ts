@@ -54,22 +54,23 @@ export async function withSetup<Result>(
 
 /**
  * Notes the newest restore point before a backup is read.
- * @param isPartial whether the configuration has other servers, which are restored separately
- * @returns the check to run once the backup has been read. It throws a `LivingChatError`
+ * @returns the check to run once the backup has been read. It throws a `LivingChatError`. If the configuration has other
+ * servers, which are restored separately, give it the backup's log ID, so that it can tell those from the living chat
  */
-export async function watchForLife(source: string, config: ClusterConfig, flags: TakeOverFlags, isPartial = false) {
+export async function watchForLife(source: string, config: ClusterConfig, flags: TakeOverFlags) {
   const isFullBackup = existsSync(path.join(source, LABEL));
-  if (flags.takeOver || isFullBackup) return async () => {};
+  if (flags.takeOver || isFullBackup) return async (_?: string) => {};
   const destination = await destinationAt(source);
   const newestMs = async () => (await (await RestorePoints.open(destination)).newest())?.point.timeMs ?? 0;
   const beforeMs = await newestMs();
   const signInBackup = async () => ((await newestMs()) > beforeMs ? 'it has just added a restore point' : undefined);
-  return async () => {
+  return async (backedUpLogId?: string) => {
     const report = reportOf(config);
     const signs = await Promise.all([signAt(config, report), signAtOriginal(source, flags)]);
     const sign = signs.find(Boolean) ?? (await signInBackup());
-    const hasRestoredPeer = (await report)?.servers.some((one) => 'logId' in one && beganFromBackup(one.logId));
-    if (sign && !(isPartial && hasRestoredPeer)) throw new LivingChatError(source, sign);
+    const isRestoredPeer = (logId: string) => beganFromBackup(logId) && logId !== backedUpLogId;
+    const hasRestoredPeer = (await report)?.servers.some((one) => 'logId' in one && isRestoredPeer(one.logId));
+    if (sign && !(backedUpLogId && hasRestoredPeer)) throw new LivingChatError(source, sign);
   };
 }
 

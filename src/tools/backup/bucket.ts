@@ -106,10 +106,14 @@ export class Bucket implements Destination {
       for (const listing of withAllDeleted ? [currentObjects, allVersions] : [currentObjects]) {
         for (const folder of [RESTORE_POINTS, OBJECTS]) {
           const versions = listing(this.client, { Bucket: this.bucket, Prefix: `${this.prefix}${folder}/` });
-          for await (const { Key = '', LastModified, Size = 0, IsLatest } of versions) {
+          for await (const { Key = '', LastModified, Size = 0, IsLatest, VersionId } of versions) {
             const key = Key.slice(this.prefix.length);
-            const listed = { writtenMs: LastModified?.getTime() ?? 0, bytes: contentBytesOf(Size) };
-            if (OWN_KEY.test(key) && !stored.has(key)) stored.set(key, { ...listed, isDeleted: IsLatest === false });
+            if (!OWN_KEY.test(key)) continue;
+            const version = { writtenMs: LastModified?.getTime() ?? 0, bytes: contentBytesOf(Size) };
+            const later = stored.get(key);
+            if (!later) stored.set(key, { ...version, isDeleted: IsLatest === false });
+            else if (listing === allVersions && !IsLatest)
+              stored.set(key, { ...later, ...version, firstVersion: VersionId });
           }
         }
       }
@@ -117,14 +121,14 @@ export class Bucket implements Destination {
     });
   }
 
-  read(name: string, isIntact: (content: Uint8Array) => boolean): Promise<Uint8Array | undefined> {
+  read(name: string, isIntact: (content: Uint8Array) => boolean, preferred?: string): Promise<Uint8Array | undefined> {
     const { Bucket, Key } = this.addressOf(this.keyOf(name));
     return this.trying(async () => {
-      const current = await this.decrypted(Key);
+      const current = await this.decrypted(Key, preferred);
       if (!this.usesOldVersions || (current && isIntact(current))) return current;
       for await (const version of allVersions(this.client, { Bucket, Prefix: Key })) {
-        const old = version.Key === Key && version.IsLatest === false && (await this.decrypted(Key, version.VersionId));
-        if (old && isIntact(old)) return old;
+        const other = version.Key === Key && (await this.decrypted(Key, version.VersionId));
+        if (other && isIntact(other)) return other;
       }
       return current;
     });

@@ -61,8 +61,9 @@ export interface RestorePointOptions extends CopyOptions {
    * Called before anything is written, once the backup is known to be this cluster's. Pruning belongs here, because a
    * full destination accepts no write until something is deleted.
    * @param nowMs the time on the server's clock
+   * @param uploading the names of the files that the new restore point will need
    */
-  readonly makeRoom: (nowMs: number) => Promise<void>;
+  readonly makeRoom: (nowMs: number, uploading: readonly string[]) => Promise<void>;
 }
 
 export interface Added {
@@ -102,7 +103,10 @@ class Upload {
     const earlier = await this.piecesAfter(snapshot, first, await source.status());
     const tail = await source.tailFrom(earlier.at(-1)?.start ?? first);
     const { newest, generation } = await placeAmong(points, tail, options.owner);
-    await options.makeRoom(tail.wallMs);
+    await options.makeRoom(
+      tail.wallMs,
+      files.map(({ name }) => name),
+    );
     const names: string[] = [];
     for (const [at, file] of files.entries()) {
       options.progress(`copying file ${at + 1} of ${files.length}, ${formatBytes(points.writtenBytes)} written`);

@@ -30,15 +30,16 @@ export interface ReadOptions {
 }
 
 /**
- * Lists a backup for reading. If the wanted restore point is not intact, the listing includes the objects that a bucket
- * keeps as old versions.
+ * Lists a backup for reading. If an earlier time is wanted, or the newest restore point is not intact, the listing
+ * includes the objects that a bucket keeps as old versions.
  * @throws ExitError
  */
-export async function openForReading(destination: Destination, { atMs = Infinity }: ReadOptions) {
+export async function openForReading(destination: Destination, { atMs }: ReadOptions) {
+  const { usesOldVersions } = destination;
+  if (!usesOldVersions || atMs !== undefined) return RestorePoints.open(destination, usesOldVersions);
   const points = await RestorePoints.open(destination);
-  if (!destination.usesOldVersions) return points;
-  const wanted = points.all.findLast(({ timeMs }) => timeMs <= atMs);
-  const isIntact = wanted && !points.hasLostNewest && (await points.ifComplete(wanted));
+  const newest = points.all.at(-1);
+  const isIntact = newest && !points.hasLostNewest && (await points.ifComplete(newest));
   return isIntact ? points : RestorePoints.open(destination, true);
 }
 
@@ -51,8 +52,16 @@ export async function chooseRestorePoint(points: RestorePoints, options: ReadOpt
   const { atMs = Infinity, logIds, warn } = options;
   const { place } = points.destination;
   const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
+  // An intruder who has the key can add a restore point with an earlier time in its name, but cannot fake when a bucket
+  // has received it. In a copy of a bucket, all restore points are late.
+  const isWary =
+    options.atMs !== undefined && points.destination.usesOldVersions && !candidates.every((one) => points.isLate(one));
   let skipped: string | undefined;
   for (const point of candidates) {
+    if (isWary && points.isLate(point) && point.timeMs !== atMs) {
+      skipped = 'were written long after their time, and may be forged';
+      continue;
+    }
     const chosen = await points.ifComplete(point);
     if (!chosen) {
       if (await points.manifestOf(point)) skipped ??= 'are incomplete';
@@ -70,7 +79,7 @@ export async function chooseRestorePoint(points: RestorePoints, options: ReadOpt
 
 /**
  * Fails if the original cluster kept writing to the backup after a cluster restored from it had started to write there
- * too. That happens if an old host comes back, or after a restore rehearsal. Only the operator can decide which
+ * too. That happens if the old hosts come back after a restore. Only the operator can decide which
  * cluster's data to use.
  */
 async function refuseFork(

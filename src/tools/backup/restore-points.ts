@@ -13,7 +13,7 @@
  */
 
 import * as z from 'zod';
-import { DAY_MS } from '../../chat/values/limits';
+import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
@@ -21,12 +21,13 @@ import { hashOfContent, isContentOf } from '../../store/journal/files';
 import { FORMAT, OLDEST_FORMAT } from '../../store/journal/folder';
 import { type Destination, INDEXES, type Listed, RESTORE_POINTS } from './destination';
 
-const HOUR_MS = 3_600_000;
 /**
  * How long a superseded restore point, or an object that no restore point needs, is kept. Somebody who is copying the
  * backup elsewhere has this long to finish.
  */
 const GRACE_MS = DAY_MS;
+/** A run is killed after an hour, so a manifest is written within this time of the one in its name, even if the clocks differ. */
+const WRITING_MS = 2 * HOUR_MS;
 /** A manifest has about a kilobyte. A much larger object is not read into memory. */
 const MAX_MANIFEST_BYTES = 1_000_000;
 const RESTORE_POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
@@ -165,6 +166,11 @@ export class RestorePoints {
     return timeMs < (this.stored.get(name)?.writtenMs ?? 0) + DAY_MS;
   }
 
+  /** Whether a restore point was first written long after the time in its name: it was copied there, or backdated. */
+  isLate({ name, timeMs }: RestorePoint): boolean {
+    return (this.stored.get(name)?.writtenMs ?? 0) > timeMs + WRITING_MS;
+  }
+
   isDeleted({ name }: RestorePoint): boolean {
     return this.stored.get(name)?.isDeleted ?? false;
   }
@@ -228,14 +234,20 @@ export class RestorePoints {
   }
 
   private async readManifest(name: string, from: Destination | undefined): Promise<Manifest | undefined> {
-    if (!from || (this.stored.get(name)?.bytes ?? 0) > MAX_MANIFEST_BYTES) return undefined;
-    const text = verifiedTextOf(name, await from.read(name, (content) => verifiedTextOf(name, content) !== undefined));
+    const { bytes = 0, firstVersion } = this.stored.get(name) ?? {};
+    if (!from || bytes > MAX_MANIFEST_BYTES) return undefined;
+    // Synod never rewrites a manifest, so its first version is the genuine one.
+    const isIntact = (content: Uint8Array) => verifiedTextOf(name, content) !== undefined;
+    const text = verifiedTextOf(name, await from.read(name, isIntact, firstVersion));
     if (text === undefined) return this.readManifest(name, from.withOlderKey);
     const { data } = Manifest.safeParse(attempt(() => JSON.parse(text)));
-    if (!data || data.format > FORMAT)
-      throw new ExitError(EXIT.data, `${from.place}: written by a later version of Synod; use that version`);
-    if (from !== this.destination) this.olderKeys.set(data, from);
-    return data;
+    if (data && data.format <= FORMAT) {
+      if (from !== this.destination) this.olderKeys.set(data, from);
+      return data;
+    }
+    // Whoever has a replaced key must not be able to stop the backup.
+    if (from !== this.destination) return undefined;
+    throw new ExitError(EXIT.data, `${from.place}: written by a later version of Synod; use that version`);
   }
 
   /** The newest restore point whose manifest is authentic. */
@@ -312,11 +324,12 @@ export class RestorePoints {
 
   /**
    * Deletes the expired restore points, and then the old objects that no remaining one needs.
+   * @param uploading the names of the objects that the next restore point will need
    * @returns the keys of the objects that are still needed
    */
-  async prune(nowMs: number, keepDays: number): Promise<ReadonlySet<string>> {
+  async prune(nowMs: number, keepDays: number, uploading: readonly string[] = []): Promise<ReadonlySet<string>> {
     for (const { name } of await this.expired(nowMs, keepDays)) await this.remove(name);
-    const needed = new Set<string>();
+    const needed = new Set(uploading.map((name) => this.destination.keyOf(name)));
     let isAllKnown = true;
     for (const point of this.all) {
       const manifest = await this.manifestOf(point);
@@ -330,6 +343,12 @@ export class RestorePoints {
     for (const [key, { writtenMs }] of this.stored)
       if (!needed.has(key) && writtenMs < nowMs - GRACE_MS) await this.remove(key);
     return needed;
+  }
+
+  /** A cheap guess whether pruning would delete a restore point. Pruning itself reads all manifests. */
+  async hasExpired(nowMs: number, keepDays: number): Promise<boolean> {
+    for (const point of expiredOf(this.all, nowMs, keepDays)) if (await this.ifComplete(point)) return true;
+    return false;
   }
 
   /**

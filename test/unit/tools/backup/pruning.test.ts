@@ -85,6 +85,13 @@ test('an object that no restore point needs is kept for a day, because another h
   expect(await bucket.read(name)).toBeUndefined();
 });
 
+test('pruning keeps the objects of an upload that has been going on for days', async () => {
+  const bucket = new MemoryBucket();
+  const name = await bucket.put('history', 'not named by a manifest yet');
+  await (await RestorePoints.open(bucket)).prune(MIDNIGHT_MS + 3 * DAY_MS, 1, [name]);
+  expect(await bucket.read(name)).toBeDefined();
+});
+
 test.each([
   ['manifest', 'name'],
   ['index', 'index'],
