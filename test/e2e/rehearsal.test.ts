@@ -263,4 +263,9 @@ test('three hosts are restored one by one once their majority is gone, and can b
   await wipe(three, 3);
   await start(one, two);
   await must(three, 'restore', recovery());
+
+  // Once the restored chat has written the backup, it is the living one.
+  await must(one, 'backup');
+  rmSync(at(three, 'server-3'), { recursive: true });
+  expect((await attempt(three, 'restore', recovery())).stderr).toMatch(REFUSAL);
 });
