@@ -45,13 +45,13 @@ function bucketWith(keys: readonly RecoveryKey[], usesOldVersions = false): Buck
 }
 
 /** Adds a restore point whose log is `text`. @returns the keys of its manifest and its log on the server */
-async function add(text: string, keys = [oldKey]) {
+async function add(text: string, keys = [oldKey], nowMs = Date.now()) {
   const bucket = bucketWith(keys);
   const points = await RestorePoints.open(bucket);
   const name = nameOf('rounds', Buffer.from(text));
   await points.write(name, Buffer.from(text));
   const index = await points.putIndex({ files: [] });
-  const point = await points.add(Date.now(), {
+  const point = await points.add(nowMs, {
     format: FORMAT,
     logId: 'a',
     generation: 0,
@@ -104,8 +104,20 @@ describe('a restore reads old versions', () => {
     await bucketWith([oldKey]).write(name, Buffer.from('overwritten'));
     await bucketWith([oldKey]).write(logName, Buffer.from('overwritten'));
     server.put(logKey, Buffer.from('overwritten again'));
-    expect((await restored()).text).toBe('first');
+    expect(await restored()).toEqual({ text: 'first', warnings: expect.stringContaining('or overwritten') });
   });
+
+  test.each(['deleted', 'overwritten'])(
+    'but not those of a restore point from the future that was %s before the chat went on',
+    async (how) => {
+      const { manifestKey } = await add('from the future', [oldKey], Date.now() + 3 * DAY_MS);
+      if (how === 'deleted') server.remove(manifestKey);
+      else server.put(manifestKey, Buffer.from('overwritten'));
+      server.aheadMs = 1000;
+      await add('written later');
+      expect(await restored()).toEqual({ text: 'written later', warnings: '' });
+    },
+  );
 
   test('if it asks for a time before the oldest remaining restore point', async () => {
     const first = await add('first');
@@ -154,6 +166,15 @@ describe('a restore for a time before an attack', () => {
     await add('genuine', [newKey, oldKey]);
     await forge('points/9999-01-01T00-00-00.000Z', {});
     expect((await restored([newKey, oldKey])).text).toBe('genuine');
+  });
+});
+
+test('a restore for an earlier time warns of restore points that a wrong clock has named for the future', async () => {
+  await add('first');
+  await add('second', [oldKey], Date.now() + 3 * DAY_MS);
+  expect(await restored([oldKey], Date.now() + 1000)).toEqual({
+    text: 'first',
+    warnings: expect.stringContaining('clock'),
   });
 });
 

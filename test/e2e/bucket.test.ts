@@ -230,7 +230,7 @@ test('after the recovery key is replaced, the old file reads only the older rest
   await must('mine', ['backup']);
 
   const withOld = await exported('old.key');
-  expect(withOld).toMatchObject({ status: 0, stderr: expect.stringContaining('need a newer recovery file') });
+  expect(withOld).toMatchObject({ status: 0, stderr: expect.stringContaining('need another recovery file') });
   expect([withOld.stdout.includes('before the host left'), withOld.stdout.includes(SECRET)]).toEqual([true, false]);
   expect((await exported('mine/keys/recovery.key')).stdout).toContain(SECRET);
   expect((await exported('mine/keys/recovery.key', '--at', beforeReplacing)).stdout).toBe(withOld.stdout);

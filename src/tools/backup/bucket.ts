@@ -111,9 +111,9 @@ export class Bucket implements Destination {
             if (!OWN_KEY.test(key)) continue;
             const version = { writtenMs: LastModified?.getTime() ?? 0, bytes: contentBytesOf(Size) };
             const later = stored.get(key);
-            if (!later) stored.set(key, { ...version, isDeleted: IsLatest === false });
-            else if (listing === allVersions && !IsLatest)
-              stored.set(key, { ...later, ...version, firstVersion: VersionId });
+            const isDeleted = later?.isDeleted ?? IsLatest === false;
+            const firstVersion = listing === allVersions && !IsLatest ? VersionId : undefined;
+            if (!later || firstVersion) stored.set(key, { ...version, isDeleted, firstVersion });
           }
         }
       }
@@ -121,11 +121,11 @@ export class Bucket implements Destination {
     });
   }
 
-  read(name: string, isIntact: (content: Uint8Array) => boolean, preferred?: string): Promise<Uint8Array | undefined> {
+  read(name: string, isIntact?: (content: Uint8Array) => boolean, preferred?: string): Promise<Uint8Array | undefined> {
     const { Bucket, Key } = this.addressOf(this.keyOf(name));
     return this.trying(async () => {
       const current = await this.decrypted(Key, preferred);
-      if (!this.usesOldVersions || (current && isIntact(current))) return current;
+      if (!this.usesOldVersions || !isIntact || (current && isIntact(current))) return current;
       for await (const version of allVersions(this.client, { Bucket, Prefix: Key })) {
         const other = version.Key === Key && (await this.decrypted(Key, version.VersionId));
         if (other && isIntact(other)) return other;

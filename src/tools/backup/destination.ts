@@ -21,7 +21,7 @@ export interface Listed {
   readonly bytes: number;
   /** Whether only old versions of the object are left, in a bucket with versioning. */
   readonly isDeleted?: boolean;
-  /** The ID of the oldest version that was listed, if the object was overwritten. `writtenMs` is then that version's. */
+  /** The ID of the oldest version, if all were listed and the object was deleted or overwritten. `writtenMs` is then that version's. */
   readonly firstVersion?: string | undefined;
 }
 
@@ -44,11 +44,11 @@ export interface Destination {
    */
   list(withAllDeleted?: boolean): Promise<Map<string, Listed>>;
   /**
-   * @param isIntact chooses among the versions of the object. If none is intact, the current one is returned
+   * @param isIntact if given, chooses among the versions of the object. If none is intact, the current one is returned
    * @param version the ID of a version to try in place of the current one
    * @returns undefined if the object is missing or unreadable
    */
-  read(name: string, isIntact: (content: Uint8Array) => boolean, version?: string): Promise<Uint8Array | undefined>;
+  read(name: string, isIntact?: (content: Uint8Array) => boolean, version?: string): Promise<Uint8Array | undefined>;
   /** Writes an object, and resolves once it is durable. After a failed write, some S3 servers keep a truncated object. */
   write(name: string, content: Uint8Array): Promise<void>;
   remove(key: string): Promise<void>;

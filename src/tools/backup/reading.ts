@@ -5,6 +5,7 @@
 
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { HOUR_MS } from '../../chat/values/limits';
 import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
 import { errorCode, scratchParent } from '../../lib/files';
 import { UNBOUNDED, unpack } from '../../protocol/wire/msgpack';
@@ -15,6 +16,9 @@ import { type Destination, FolderDestination, ROUNDS } from './destination';
 import { Backup, type Progress, withBackup } from './folder';
 import { replay } from './from-cluster';
 import { type Complete, DAMAGED, type RestorePoint, RestorePoints } from './restore-points';
+
+/** A backup is killed after an hour, so it writes a manifest within this time of the one in its name, even if the clocks differ. */
+const WRITING_MS = 2 * HOUR_MS;
 
 export interface ReadOptions {
   /** Ignore restore points after this time, in milliseconds since 1970. */
@@ -51,30 +55,55 @@ export async function openForReading(destination: Destination, { atMs }: ReadOpt
 export async function chooseRestorePoint(points: RestorePoints, options: ReadOptions): Promise<Complete | undefined> {
   const { atMs = Infinity, logIds, warn } = options;
   const { place } = points.destination;
-  const candidates = points.all.filter(({ timeMs }) => timeMs <= atMs).toReversed();
-  // An intruder who has the key can add a restore point with an earlier time in its name, but cannot fake when a bucket
-  // has received it. In a copy of a bucket, all restore points are late.
-  const isWary =
-    options.atMs !== undefined && points.destination.usesOldVersions && !candidates.every((one) => points.isLate(one));
+  const candidates = await candidatesIn(points, options);
   let skipped: string | undefined;
   for (const point of candidates) {
-    if (isWary && points.isLate(point) && point.timeMs !== atMs) {
-      skipped = 'were written long after their time, and may be forged';
-      continue;
-    }
     const chosen = await points.ifComplete(point);
     if (!chosen) {
       if (await points.manifestOf(point)) skipped ??= 'are incomplete';
-      else if (points.isPlausible(point)) skipped = 'are damaged, or need a newer recovery file';
+      else if (points.isPlausible(point)) skipped = 'are damaged, or need another recovery file';
       continue;
     }
     if (skipped) warn(`${place}: the restore points after ${timeOf(point)} ${skipped}`);
     if (points.needsOldVersions(chosen))
-      warn(`${place}: the restore point of ${timeOf(point)} was deleted, and is read from the bucket's old versions`);
+      warn(
+        `${place}: the restore point of ${timeOf(point)} was deleted or overwritten, and is read from the bucket's old versions`,
+      );
     if (point.timeMs !== atMs && !logIds?.includes(chosen.manifest.logId)) await refuseFork(points, chosen, candidates);
     return chosen;
   }
   return undefined;
+}
+
+/** The restore points to choose from, newest first. Their names can mislead, so the times of their writing count too. */
+async function candidatesIn(points: RestorePoints, { atMs, warn }: ReadOptions): Promise<readonly RestorePoint[]> {
+  const { place, usesOldVersions } = points.destination;
+  let candidates = points.all.toReversed();
+  if (atMs !== undefined) {
+    if (candidates.some((one) => one.timeMs > atMs && points.writtenMsOf(one) < atMs && !points.isPlausible(one)))
+      warn(`${place}: a wrong clock has given some restore points a later time than --at; see synod backup --list`);
+    candidates = candidates.filter(({ timeMs }) => timeMs <= atMs);
+    // An intruder who has the key can backdate a restore point, but not its arrival in a bucket. In a copy of a bucket,
+    // all restore points arrive late.
+    const punctual = candidates.filter(
+      (one) => one.timeMs === atMs || points.writtenMsOf(one) <= one.timeMs + WRITING_MS,
+    );
+    if (usesOldVersions && punctual[0]) {
+      if (punctual[0] !== candidates[0])
+        warn(
+          `${place}: the restore points after ${timeOf(punctual[0])} were written long after their time, and may be forged`,
+        );
+      candidates = punctual;
+    }
+  }
+  // An old version is outdated if the chat has written a restore point since, even one with an earlier name.
+  for (const current of candidates) {
+    if (points.isOldVersion(current) || !(await points.manifestOf(current))) continue;
+    const isOutdated = (one: RestorePoint) =>
+      one.timeMs > current.timeMs && points.writtenMsOf(one) < points.writtenMsOf(current);
+    return candidates.filter((one) => !points.isOldVersion(one) || !isOutdated(one));
+  }
+  return candidates;
 }
 
 /**
@@ -87,7 +116,7 @@ async function refuseFork(
   chosen: Complete,
   newestFirst: readonly RestorePoint[],
 ): Promise<void> {
-  for (const point of newestFirst.filter((one) => !points.isDeleted(one))) {
+  for (const point of newestFirst.filter((one) => !points.isOldVersion(one))) {
     const { generation = 0 } = (await points.manifestOf(point)) ?? {};
     if (generation <= chosen.manifest.generation || !(await points.ifComplete(point))) continue;
     const choice = `--at ${timeOf(point)} for the restored cluster, or --at ${timeOf(chosen.point)} for the original`;

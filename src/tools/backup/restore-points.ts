@@ -26,8 +26,6 @@ import { type Destination, INDEXES, type Listed, RESTORE_POINTS } from './destin
  * backup elsewhere has this long to finish.
  */
 const GRACE_MS = DAY_MS;
-/** A run is killed after an hour, so a manifest is written within this time of the one in its name, even if the clocks differ. */
-const WRITING_MS = 2 * HOUR_MS;
 /** A manifest has about a kilobyte. A much larger object is not read into memory. */
 const MAX_MANIFEST_BYTES = 1_000_000;
 const RESTORE_POINT_NAME = /^points\/(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)$/;
@@ -158,21 +156,23 @@ export class RestorePoints {
     return [...this.stored.values()].reduce((sum, { bytes, isDeleted }) => (isDeleted ? sum : sum + bytes), 0);
   }
 
+  /** When the destination received a restore point, by its own clock. */
+  writtenMsOf({ name }: RestorePoint): number {
+    return this.stored.get(name)?.writtenMs ?? 0;
+  }
+
   /**
    * Whether an unreadable object may have been a restore point. One whose name is more than a day ahead of the time at
    * which it was written was not, and is ignored.
    */
-  isPlausible({ name, timeMs }: RestorePoint): boolean {
-    return timeMs < (this.stored.get(name)?.writtenMs ?? 0) + DAY_MS;
+  isPlausible(point: RestorePoint): boolean {
+    return point.timeMs < this.writtenMsOf(point) + DAY_MS;
   }
 
-  /** Whether a restore point was first written long after the time in its name: it was copied there, or backdated. */
-  isLate({ name, timeMs }: RestorePoint): boolean {
-    return (this.stored.get(name)?.writtenMs ?? 0) > timeMs + WRITING_MS;
-  }
-
-  isDeleted({ name }: RestorePoint): boolean {
-    return this.stored.get(name)?.isDeleted ?? false;
+  /** Whether a restore point's manifest was deleted or overwritten, so that an old version of it is read. */
+  isOldVersion({ name }: RestorePoint): boolean {
+    const { isDeleted = false, firstVersion } = this.stored.get(name) ?? {};
+    return isDeleted || firstVersion !== undefined;
   }
 
   /** Treats a damaged object as missing, so that it is written again. */
@@ -237,8 +237,7 @@ export class RestorePoints {
     const { bytes = 0, firstVersion } = this.stored.get(name) ?? {};
     if (!from || bytes > MAX_MANIFEST_BYTES) return undefined;
     // Synod never rewrites a manifest, so its first version is the genuine one.
-    const isIntact = (content: Uint8Array) => verifiedTextOf(name, content) !== undefined;
-    const text = verifiedTextOf(name, await from.read(name, isIntact, firstVersion));
+    const text = verifiedTextOf(name, await from.read(name, undefined, firstVersion));
     if (text === undefined) return this.readManifest(name, from.withOlderKey);
     const { data } = Manifest.safeParse(attempt(() => JSON.parse(text)));
     if (data && data.format <= FORMAT) {
@@ -293,7 +292,7 @@ export class RestorePoints {
 
   /** Whether any part of a restore point exists only as an old version. */
   needsOldVersions({ point, manifest, index }: Complete): boolean {
-    return [point.name, ...this.keysOf(manifest, index)].some((key) => this.stored.get(key)?.isDeleted);
+    return this.isOldVersion(point) || this.keysOf(manifest, index).some((key) => this.stored.get(key)?.isDeleted);
   }
 
   private keysOf(manifest: Manifest, index: Index | undefined): readonly string[] {
@@ -361,7 +360,7 @@ export class RestorePoints {
     for (const point of this.all) ((await this.ifComplete(point)) ? complete : others).push(point);
     const settledMs = complete.findLast(({ timeMs }) => timeMs < nowMs - GRACE_MS)?.timeMs ?? 0;
     const beforeMs = Math.min(settledMs, nowMs - keepDays * DAY_MS - GRACE_MS);
-    const stale = others.filter(({ name }) => (this.stored.get(name)?.writtenMs ?? 0) < beforeMs);
+    const stale = others.filter((point) => this.writtenMsOf(point) < beforeMs);
     return [...expiredOf(complete, nowMs, keepDays), ...stale];
   }
 
