@@ -31,6 +31,7 @@ import { watchCoverage } from './features/on-call/coverage';
 import { applyAccountChange, applyDueSchedules, applyExtendSchedule } from './features/on-call/handovers';
 import { onPosted } from './features/on-call/urgent';
 import { eraseInviteeAddresses } from './features/outbox/mail-state';
+import { passOn } from './features/outbox/senders';
 import { applyActive } from './features/outbox/web-push';
 import { applyAdvance, applyOnce } from './features/programs/exactly-once';
 import { applyExpire } from './features/programs/locks';
@@ -50,6 +51,7 @@ import { VERSION_0_6, withChange, withVersion } from './values/cluster';
 import type { Outcome } from './values/events';
 import { HOST_ADMIN } from './values/ids';
 import { hasLogId } from './values/log-id';
+import { CHANNEL_NAMES } from './values/outbox';
 import { type Refusal, refuse, withoutNote } from './values/refusals';
 import { Texts } from './values/text';
 
@@ -435,5 +437,8 @@ function applyTouch(application: Application, { server, sessions }: Touch): void
 
 function applyUnassign(application: Application, { session: id, assignment }: Unassign): void {
   const { state } = application;
-  if (state.sessions.get(id)?.assignment === assignment) application.goOffline(state.edit(id));
+  if (state.sessions.get(id)?.assignment !== assignment) return;
+  application.goOffline(state.edit(id));
+  // A gateway that returns must not take its channels back, because each change of the sender can cause duplicates.
+  for (const channel of CHANNEL_NAMES) passOn(state, channel, id);
 }

@@ -227,7 +227,7 @@ export class ServerCore {
     const { openings, typing, uploads, gateways, balancers } = this;
     this.requests = new ClientRequests(context, openings, typing, uploads, indexer, outbox, sync, gateways, balancers);
     this.leases = new Leases(this.context);
-    this.senderWatch = new SenderWatch(this.context, () => this.housekeeping.serving());
+    this.senderWatch = new SenderWatch(this.context, () => this.housekeeping.serving(), this.balancers);
     this.members = new Members(this.context, () =>
       this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
     );

@@ -127,6 +127,11 @@ export class Balancers {
     return this.context.nowMs() - (this.get(at).heardMs ?? Number.NEGATIVE_INFINITY) < ABANDONED_MS;
   }
 
+  isAnySilentFor(ms: number): boolean {
+    const { nowMs, startedAtMs } = this.context;
+    return this.all.some(({ heardMs = startedAtMs }) => nowMs() - heardMs >= ms);
+  }
+
   /** All balancers, for a client's overview of the cluster. */
   summaries({ assignment, via }: AssignedClient): readonly BalancerSummary[] {
     const sinceMs = this.context.nowMs() - UNANSWERED_BEATS * this.context.options.limits.server.beatMs;

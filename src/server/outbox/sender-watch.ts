@@ -2,6 +2,9 @@
  * Watches the gateways that send notifications (ADR 46). If one falls silent, its session is marked as offline,
  * so that another gateway takes over. The usual session timeout, half a minute or more, is too long for an urgent
  * message. Replacing a gateway that is in fact alive only causes duplicate notifications.
+ *
+ * If a balancer has failed together with the gateway's server, a whole host is gone, and most likely the gateway with it.
+ * The leader then waits only as long as a gateway that runs elsewhere needs to move to another server.
  */
 
 import { senderOf } from '../../chat/features/outbox/senders';
@@ -21,10 +24,12 @@ export class SenderWatch {
   constructor(
     private readonly context: ServerContext,
     private readonly isServing: () => boolean,
+    private readonly balancers: { isAnySilentFor(ms: number): boolean },
   ) {}
 
   tick(nowMs: number): void {
     const { chat, options, propose } = this.context;
+    const { senderMoveMs, senderSilenceMs } = options.limits.server;
     const before = this.aliveMs;
     this.aliveMs = new Map();
     if (!this.isServing()) return;
@@ -32,9 +37,22 @@ export class SenderWatch {
       CHANNEL_NAMES.flatMap((channel) => chat.sessions.get(senderOf(chat, channel)) ?? []),
     )) {
       const aliveMs = Math.max(before.get(sender.id) ?? nowMs, this.heardMs(sender, nowMs));
-      if (nowMs - aliveMs < options.limits.server.senderSilenceMs) this.aliveMs.set(sender.id, aliveMs);
+      const patienceMs = this.hasHostFailed(sender, nowMs) ? senderMoveMs : senderSilenceMs;
+      if (nowMs - aliveMs < patienceMs) this.aliveMs.set(sender.id, aliveMs);
       else propose([encodeEntry({ type: 'unassign', session: sender.id, assignment: sender.assignment })]);
     }
+  }
+
+  /**
+   * Whether the gateway's server has closed its connection or has long been silent, and a balancer has stopped answering
+   * too. The server's silence before an election counts here.
+   */
+  private hasHostFailed({ id }: Session, nowMs: number): boolean {
+    const { chat, options, view } = this.context;
+    const server = view().peers.find((peer) => peer.id === serverOf(chat.sessions, id));
+    const { senderMoveMs, senderSilenceMs } = options.limits.server;
+    if (!server || !this.balancers.isAnySilentFor(senderMoveMs)) return false;
+    return !server.connected || nowMs - server.lastHeardMs >= senderSilenceMs;
   }
 
   /**

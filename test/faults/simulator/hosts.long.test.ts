@@ -1,8 +1,14 @@
 /** Tests three hosts in the standard layout, each with a server, a balancer and a gateway. Time is virtual. */
+import { senderOf } from '../../../src/chat/features/outbox/senders';
 import { ChatSession } from '../../../src/client/session/chat-session';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { defaultLimits } from '../../../src/config/limits';
+import type { Channel } from '../../../src/gateway/channels/channel';
+import { AS_GATEWAY } from '../../../src/gateway/multiplexer/upstream';
+import { OutboxSender } from '../../../src/gateway/outbox/sender';
 import { PADDING } from '../../../src/protocol/wire/frames';
+import { subscribing, VAPID } from '../../unit/chat/subscribing';
+import { GATEWAY } from './config';
 import { homeOf, VirtualGateway } from './gateways';
 import { planOf } from './plan';
 import { PushRun } from './push-run';
@@ -22,8 +28,8 @@ class Hosts extends PushRun {
       }),
   );
 
-  static async start(): Promise<Hosts> {
-    const hosts = new Hosts(1, { ...planOf(1, { servers: 3, kinds: [] }), balancers: 3 }, defaultLimits());
+  static async start(seed = 1): Promise<Hosts> {
+    const hosts = new Hosts(seed, { ...planOf(seed, { servers: 3, kinds: [] }), balancers: 3 }, defaultLimits());
     await hosts.settled(Promise.all(hosts.users.map((user) => user.post({ type: 'join', room: 'dev' }))));
     await hosts.until(() => hosts.areHome, 10_000);
     await hosts.pass(1000);
@@ -143,3 +149,139 @@ test.each([
     expect(await hosts.waitAt((host % 3) + 1, 'x'.repeat(2000))).toBeLessThan(50);
   },
 );
+
+describe('the gateway that sends notifications', () => {
+  /** Starts three hosts, of which the one with this role sends all channels. The user of another host has a phone. */
+  async function sending(role: 'leader' | 'follower', seed = 1) {
+    const hosts = await Hosts.start(seed);
+    const { cluster } = hosts;
+    const host = role === 'leader' ? (cluster.leader?.id as number) : hosts.follower;
+    const [reader = 0, writer = 0] = HOSTS.filter((other) => other !== host);
+    const sentBy: number[] = [];
+    for (const id of [host, reader, writer]) {
+      startSender(hosts, id, () => sentBy.push(id));
+      await hosts.pass(500);
+    }
+    const post = (id: number, command: Parameters<ChatSession['post']>[0]) =>
+      (hosts.users[id - 1] as ChatSession).post(command);
+    await hosts.settled(post(reader, subscribing('phone', { form: 'web' })));
+    await hosts.pass(2000 + 137 * seed);
+    return {
+      hosts,
+      cluster,
+      host,
+      server: cluster.servers[host - 1]?.process,
+      processes: [cluster.servers, cluster.balancers, hosts.ownGateways].map((all) => all[host - 1]?.process),
+      /** @returns how long a page takes, and which hosts send it */
+      async page() {
+        const sinceMs = cluster.nowMs;
+        void post(writer, { type: 'say', room: 'dev', text: `@user${reader - 1} help`, kind: 'urgent' });
+        await hosts.until(() => sentBy.length > 0);
+        return { afterMs: cluster.nowMs - sinceMs, sentBy };
+      },
+      /** Runs the cluster for `ms`. @returns how often another gateway has taken over the pushes, and the mails */
+      async takeoversIn(ms: number) {
+        const seen = (['web-push', 'mail'] as const).map((name) => ({
+          name,
+          senders: [senderOf(cluster.checks.chat, name)],
+        }));
+        await hosts.until(() => {
+          for (const { name, senders } of seen) {
+            const sender = senderOf(cluster.checks.chat, name);
+            if (sender !== '' && sender !== senders.at(-1)) senders.push(sender);
+          }
+          return false;
+        }, ms);
+        return seen.map(({ senders }) => senders.length - 1);
+      },
+    };
+  }
+
+  function startSender(hosts: Hosts, host: number, onSent: () => void): void {
+    const { process: machine, multiplexer: sharedConnection } = hosts.ownGateways[host - 1] as VirtualGateway;
+    const channel: Channel = {
+      async send() {
+        onSent();
+        return { result: 'accepted', detail: '' };
+      },
+    };
+    new OutboxSender({
+      connect: (hooks) => hosts.client(machine, GATEWAY, { ...AS_GATEWAY, sharedConnection, ...hooks }),
+      vapid: VAPID,
+      channels: { 'web-push': channel, mail: channel },
+      derive: () => new Uint8Array(32),
+      chatUrl: () => 'https://chat.example/',
+      pageLinkOf: () => 'ack',
+      machine,
+      log: hosts.cluster.logOf(machine.host.name),
+    });
+  }
+
+  const CASES = [1, 2, 3].flatMap((seed) => (['leader', 'follower'] as const).map((role) => ({ role, seed })));
+
+  test.each(CASES)(
+    "is replaced within 1.7 s when its host, the $role's, is killed (seed $seed)",
+    async ({ role, seed }) => {
+      const { processes, page } = await sending(role, seed);
+      for (const process of processes) process?.kill();
+      const { afterMs } = await page();
+      expect(afterMs).toBeLessThan(1700);
+    },
+  );
+
+  test.each(CASES)(
+    "is replaced three seconds after its host, the $role's, has fallen silent, also if an election comes between (seed $seed)",
+    async ({ role, seed }) => {
+      const { processes, page } = await sending(role, seed);
+      for (const process of processes) process?.pause(60_000);
+      const { afterMs } = await page();
+      expect(afterMs).toBeGreaterThan(2700);
+      expect(afterMs).toBeLessThan(3200);
+    },
+  );
+
+  test.each(CASES)('stays when only its server, the $role, is killed (seed $seed)', async ({ role, seed }) => {
+    const { server, takeoversIn, page, host } = await sending(role, seed);
+    server?.kill();
+    expect(await takeoversIn(6000)).toEqual([0, 0]);
+    expect((await page()).sentBy).toEqual([host]);
+  });
+
+  test.each(CASES)('stays when only its server, the $role, hangs (seed $seed)', async ({ role, seed }) => {
+    const { server, takeoversIn } = await sending(role, seed);
+    server?.pause(60_000);
+    expect(await takeoversIn(6000)).toEqual([0, 0]);
+  });
+
+  test.each(CASES)(
+    'stays when only its server, the $role, is killed while messages take up to 100 ms (seed $seed)',
+    async ({ role, seed }) => {
+      const { cluster, server, takeoversIn } = await sending(role, seed);
+      cluster.conditions.degrade({ slow: 1, slowMs: 100 });
+      server?.kill();
+      expect(await takeoversIn(6000)).toEqual([0, 0]);
+    },
+  );
+
+  test.each(CASES)(
+    'stays when it survives its server, the $role, and its balancer (seed $seed)',
+    async ({ role, seed }) => {
+      const { processes, takeoversIn } = await sending(role, seed);
+      for (const process of processes.slice(0, 2)) process?.kill();
+      expect(await takeoversIn(6000)).toEqual([0, 0]);
+    },
+  );
+
+  test('stays when its host pauses for two seconds, which causes an election', async () => {
+    const { cluster, host, processes, takeoversIn } = await sending('leader');
+    for (const process of processes) process?.pause(2000);
+    expect(await takeoversIn(6000)).toEqual([0, 0]);
+    expect(cluster.leader?.id).not.toBe(host);
+  });
+
+  test('does not take its channels back when it returns after it was replaced', async () => {
+    const { processes, takeoversIn } = await sending('leader');
+    for (const process of processes) process?.pause(5000);
+    expect(await takeoversIn(30_000)).toEqual([1, 1]);
+  });
+});

@@ -99,9 +99,9 @@ export function contactMethodProblem(state: ChatState, person: PersonKey, method
 
 /** Moves a gateway's offer to the end of the line, so that the next gateway that can use the service sends the channel. */
 export function passOn(state: ChatState, channel: ChannelName, session: SessionId): void {
-  const offers = offersOf(state, channel);
-  const own = offers.find((one) => one.session === session);
-  if (own) state.table(ChannelOffers).put({ ...own, number: Math.max(...offers.map(({ number }) => number)) + 1 });
+  const offers = state.table(ChannelOffers);
+  const own = offers.get(`${channel} ${session}`);
+  if (own) offers.put({ ...own, number: Math.max(...offers.find('channel', channel).map(({ number }) => number)) + 1 });
 }
 
 /** Records that a gateway can send a channel, or why it cannot. A changed offer goes to the end of the line. */
