@@ -16,10 +16,10 @@ import type { ServerStatus } from '../../protocol/wire/peer';
 import { addRestorePoint } from '../../tools/backup/continuous';
 import { type Destination, FolderDestination } from '../../tools/backup/destination';
 import { timeOf } from '../../tools/backup/reading';
-import { expiredOf, type RestorePoint, RestorePoints } from '../../tools/backup/restore-points';
+import { type RestorePoint, RestorePoints } from '../../tools/backup/restore-points';
 import { backupSubjectOf, hostOfServer } from '../../tools/monitor/checks';
 import { bucketOf } from '../common/backup-source';
-import { type ConfigFlags, configOf, print, tell } from '../common/context';
+import { type ConfigFlags, configOf, print, refuseRehearsal, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { showProgress } from '../common/progress';
 import { type Connecting, requestFrom } from '../common/server-requests';
@@ -62,6 +62,7 @@ interface Writer {
  */
 export function writerOf(flags: ConfigFlags): Writer {
   const config = configOf(flags);
+  refuseRehearsal(config, 'backup');
   becomeOwnerOf(path.dirname(config.file));
   const backup = backupConfigOf(config);
   const isHere = belongsHere(config);
@@ -87,10 +88,16 @@ function becomeOwnerOf(folder: string): void {
   process.setuid?.(owner.uid);
 }
 
-/** Adds a restore point to the continuous backup. @throws ExitError, ConfigError, StorageError */
-export function continueBackup(flags: ContinuousFlags): Promise<void> {
-  if (flags.withoutMajority || flags.id || flags.before)
-    throw usageError('--without-majority, --id and --before are for a full backup; use them with synod backup FOLDER');
+/**
+ * Adds a restore point to the continuous backup.
+ * @param show gets the summary of a backup that is not scheduled
+ * @throws ExitError, ConfigError, StorageError
+ */
+export function continueBackup(flags: ContinuousFlags, show: (summary: string) => void = print): Promise<void> {
+  if (flags.withoutMajority || flags.id || flags.before || flags.acceptLoss)
+    throw usageError(
+      '--without-majority, --id, --before and --accept-loss are for a full backup; use them with synod backup FOLDER',
+    );
   const writer = writerOf(flags);
   const { config, subject } = writer;
   if (flags.scheduled) exitWithParent();
@@ -99,7 +106,7 @@ export function continueBackup(flags: ContinuousFlags): Promise<void> {
     if (flags.scheduled && !(await isDue(writer, transport, health))) return;
     try {
       const summary = await run(writer, transport, health, flags.scheduled === true);
-      if (!flags.scheduled) print(summary);
+      if (!flags.scheduled) show(summary);
     } catch (error) {
       await recordResult(config, transport, subject, error);
       throw error;
@@ -119,7 +126,11 @@ function mayPrune(health: Health): boolean {
  * Whether this host should run the scheduled backup. Only one host writes to a bucket: that of the first follower,
  * because the leader is the busiest server. If the last backup failed or is overdue, every host tries.
  */
-async function isDue({ config, subject, local }: Writer, transport: Connecting, health: Health): Promise<boolean> {
+export async function isDue(
+  { config, subject, local }: Writer,
+  transport: Connecting,
+  health: Health,
+): Promise<boolean> {
   const { to, everyMinutes } = backupConfigOf(config);
   const { problem, successAgeMs = 0 } = health[0]?.backups.find((one) => one.subject === subject) ?? {};
   if (!isBucket(to) || problem || successAgeMs > 2 * everyMinutes * 60_000) return true;
@@ -165,12 +176,12 @@ async function run(writer: Writer, transport: Connecting, health: Health, isSche
     setup: isBucket(to) ? setupOf(config) : undefined,
     checkedShare: isScheduled ? everyMinutes / scrubMinutes : Number(hasFailed(restoreTestOf(subject))),
     progress: showProgress,
-    makeRoom: async (nowMs) => {
+    makeRoom: async (nowMs, uploading) => {
       // A failed run may have left objects that no restore point needs, and that fill the destination.
-      const isWorthwhile = hasFailed(subject) || expiredOf(points.all, nowMs, keepDays).length > 0;
+      const isWorthwhile = hasFailed(subject) || (await points.hasExpired(nowMs, keepDays));
       if (loss || !isWorthwhile || !mayPrune(await healthOf(config, transport))) return;
       // A failure to delete is reported only afterwards, so that it costs no restore point.
-      await points.prune(nowMs, keepDays).catch((error) => {
+      await points.prune(nowMs, keepDays, uploading).catch((error) => {
         pruningError = error;
       });
     },

@@ -17,11 +17,13 @@ import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
 import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
-import { PERMIT } from '../../store/journal/folder';
-import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
-import { type ConfigFlags, configOf, print } from '../common/context';
+import { FORMAT, OLDEST_FORMAT, OWNER, PERMIT } from '../../store/journal/folder';
+import { readOptionsOf, withSource } from '../common/backup-source';
+import { type ConfigFlags, configOf, print, refuseRehearsal } from '../common/context';
 import { usageError } from '../common/errors';
+import { checkKeyFiles } from '../common/security';
 import { forgetMemberChanges } from '../data/backup';
+import { type TakeOverFlags, watchForLife, withSetup } from '../data/living-chat';
 import { sitesOf } from '../hosts/caddyfile';
 import { checkOwnCertificate, OWN_FILES, tlsPath } from '../hosts/certificates';
 import {
@@ -37,13 +39,13 @@ import {
 } from '../hosts/host-folders';
 import { bare, UNKNOWN_NAME } from '../hosts/host-names';
 import { issueLocalRoot, localRootOf, ROOT_FILES, ROOT_NAME, rootKeyHashOf } from '../hosts/local-ca';
-import { recoverSetup, recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
+import { recoveryOf, warnOfOtherCredentials } from '../hosts/recovery';
 import { inviteFirstAdmin } from '../run/first-admin';
 import { checkPorts, NODE, serverProblemOf, untilServing, untilSolved, usesCaddy } from './probes';
 import { BUILD_FILES, releaseFiles } from './release';
 import { rememberUsers, Shell, shellsOf, withoutUser } from './ssh';
 
-export interface DeployFlags extends ConfigFlags, RestorePointFlags {
+export interface DeployFlags extends ConfigFlags, TakeOverFlags {
   /** Whether to replace Synod with this version on hosts where it is already installed. */
   readonly upgrade?: boolean;
   /** The folder or recovery file of a backup that replaces the cluster's data. */
@@ -78,8 +80,15 @@ const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/ne
 export async function deploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
   const { restore } = flags;
   if (restore === undefined && flags.at !== undefined) throw usageError('--at: needs --restore');
-  if (restore !== undefined) await recoverSetup(restore, flags);
+  if (restore === undefined && flags.takeOver) throw usageError('--take-over: needs --restore');
+  const run = () => checkAndDeploy(logins, flags);
+  await (restore === undefined ? run() : withSetup(restore, flags, run));
+}
+
+async function checkAndDeploy(logins: readonly string[], flags: DeployFlags): Promise<void> {
+  const { restore } = flags;
   const config = configOf(flags);
+  refuseRehearsal(config, 'deploy');
   refuseServiceFolder(config);
   warnOfOtherCredentials(await recoveryOf(config));
   const all = hostsIn(config);
@@ -91,6 +100,7 @@ export async function deploy(logins: readonly string[], flags: DeployFlags): Pro
   checkPagerSecrets(config);
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
+  checkKeyFiles(config);
   rememberUsers(config.file, logins);
   await checkHosts(config, hosts, flags);
   if (restore === undefined) await deployTo(config, hosts, flags);
@@ -118,10 +128,12 @@ function backUp(shell: Shell): void {
   if (status !== 0) throw shell.failure(`serves, but cannot back up: ${errors.replace(/^synod: /, '')}`);
 }
 
-function deployRestored(config: ClusterConfig, hosts: readonly string[], source: string, flags: DeployFlags) {
+async function deployRestored(config: ClusterConfig, hosts: readonly string[], source: string, flags: DeployFlags) {
   refusePartialRestore(config, hosts);
+  const refuseLivingChat = await watchForLife(source, config, flags);
   return withSource(source, readOptionsOf(flags), async (backup) => {
     await backup.load();
+    await refuseLivingChat();
     // If the backup was already extracted into a temporary folder, --at has selected its restore point there, so do not pass --at on to
     // the hosts.
     const at = backup.folder === source ? flags.at : undefined;
@@ -228,7 +240,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const hasCaddyfile = sitesOf(config, host) !== undefined;
   const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
   // Keys are replaced one at a time, so a host that belongs to this cluster has at least one of the current public
-  // keys.
+  // keys. All its key files are searched, because one of them may be damaged.
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
@@ -255,10 +267,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ],
     ...(hasCaddyfile && config.certificates === 'local' ? localCaRequirementsOf(config) : []),
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
-    [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
+    [`[ ! -e ${HOME}/${FILE} ] || grep -qrF ${anyKey} ${HOME}/${KEYS}`, `has another cluster; ${moveAway}`],
     anyRecoveryKey !== '' && [
       `[ ! -e ${hostRecovery} ] || grep -o -m 1 '^AGE-SECRET-KEY-[0-9A-Z]*' ${hostRecovery} | sha256sum | grep ${anyRecoveryKey}`,
-      `has a different ${hostRecovery}, which is needed to read its backup; copy that file to ${recoveryFileOf(config)}, or move it away`,
+      `has a key in ${hostRecovery} that ${recoveryFileOf(config)} lacks; if synod backup --check works on that host, copy its file here, and otherwise move it away there`,
     ],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
     unsent !== undefined && [
@@ -269,12 +281,31 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
       `[ ${generation} -le ${config.generation ?? 0} ]`,
       `has a newer ${FILE}; use the newest copy. If a restore left this host out, stop synod there and move ${HOME} away`,
     ],
+    ...(flags.restore ? [] : formatRequirementsOf(config)),
     !flags.upgrade && [
       `[ ! -e ${SYNOD} ] || (cd ${PACKAGE} && cat ${BUILD_FILES.join(' ')}) | sha256sum | grep ${build}`,
       'has another version of Synod; use that one here, or run synod deploy --upgrade',
     ],
   ];
   return all.filter((one) => one !== false);
+}
+
+/** Checks that this version can read a host's data. The format is read from the data folders, because the servers may be stopped. */
+function formatRequirementsOf({ servers, file }: ClusterConfig): readonly Requirement[] {
+  const top = path.dirname(path.resolve(file));
+  const onHost = (dataDir: string) => (dataDir.startsWith(`${top}/`) ? HOME + dataDir.slice(top.length) : dataDir);
+  const owners = servers.map(({ dataDir }) => shellWord(`${onHost(dataDir)}/${OWNER}`)).join(' ');
+  const formats = `grep -hsoP '"format": *\\K\\d+' ${owners}`;
+  return [
+    [
+      `${formats} | awk '$1 < ${OLDEST_FORMAT} { exit 1 }'`,
+      'has data that are too old for this version of Synod; upgrade through 0.5.0 first (docs/how-to/upgrade.md)',
+    ],
+    [
+      `${formats} | awk '$1 > ${FORMAT} { exit 1 }'`,
+      'has data of a newer version of Synod; deploy that version, or go back with --restore (docs/how-to/upgrade.md)',
+    ],
+  ];
 }
 
 /**
@@ -396,7 +427,8 @@ function isRunning(shell: Shell): boolean {
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */
 function restoreAt(shell: Shell, backup: string, { fenceAbove = 0, at }: DeployFlags): string {
-  const options = `--fence-above ${fenceAbove}${at === undefined ? '' : ` --at ${new Date(at).toISOString()}`}`;
+  // The hosts need not look for a living chat, because `deployRestored` has done that.
+  const options = `--take-over --fence-above ${fenceAbove}${at === undefined ? '' : ` --at ${new Date(at).toISOString()}`}`;
   shell.run(`mkdir -pm 700 ${STAGE}`);
   shell.send(backup, ['.'], `${STAGE}/backup`);
   const report = shell.run(`cd ${HOME}; aside=$(mktemp -d before-restore-XXXX)
