@@ -243,9 +243,16 @@ test.each(['history', 'snapshots'] as const)('synod verify finds a flipped bit i
   }
 });
 
-test('repair is refused in a cluster of several servers, which recover from each other', async () => {
+test("in a cluster of several servers, repair takes a missing history file from another server's folder", async () => {
   const folder = await filled();
   rmSync(fileOf(folder, 2, 'history', 0));
+  const { status, written } = await run(false, true);
+  expect([status, written]).toEqual([0, expect.stringContaining('is repaired from another copy on this host')]);
+});
+
+test('in a cluster of several servers, repair gives nothing up if no folder on this host has a good copy', async () => {
+  const folder = await filled();
+  for (const id of [1, 2, 3]) rmSync(fileOf(folder, id, 'history', 0));
   const before = readdirSync(path.join(folder, '2'), { recursive: true }).sort();
   const { status, written } = await run(false, true);
   expect([status, written]).toEqual([EXIT.data, expect.stringContaining('they repair each other')]);
