@@ -36,6 +36,7 @@ import type { Posted } from './history';
 import { KeptFiles, type KeptMessage, readRoom } from './kept-files';
 import { type AdminActions, firstNick } from './member';
 import { Pages } from './pages';
+import { QueuedCommands } from './queued-commands';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
 import { Starts } from './starts';
@@ -138,6 +139,7 @@ export class Checks {
   private highestLed: Ballot = NO_BALLOT;
   private readonly pages = new Pages();
   private readonly repeats = new Repeats();
+  private readonly queued = new QueuedCommands();
   /** How many admin actions of the simulated members the audit room has recorded. */
   private audited = 0;
   /** The last round whose log entries asked the servers to write a new snapshot (a `checkpoint` entry), or -1. */
@@ -280,6 +282,7 @@ export class Checks {
       throw new Violation('only voters vote', `server ${server.id} is a voter, and lacks committed rounds`);
     if (replica.context.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
+    this.count += this.queued.after(server);
     if (replica.election.role === 'leader') this.onLeads(server, replica.election.ballot);
     if (this.files.after(server, this.reference)) this.count += 1;
     this.paths.after(server.core, this.led.size);
@@ -612,7 +615,9 @@ export class Checks {
         if (entry.type === 'checkpoint') this.onCheckpointRequested(round);
       }
       const afterRound = this.beforeRound?.(round, batch);
-      const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
+      const applied = this.reference.apply(round, batch);
+      const { runs, outcomes, deferred, work } = applied;
+      this.queued.onChosen(applied);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       const advances = advancesIn(batch);
       const maxOfOne = Math.max(ONE_COMMAND_WORK, ONE_ANSWER_WORK * Math.max(0, ...advances.values()));

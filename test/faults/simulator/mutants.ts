@@ -306,6 +306,11 @@ export const mutants: readonly Mutant[] = [
     from: 'this.context.pending.settle(session, firstSeq + count - 1, now);',
     to: 'this.context.pending.settle(session, firstSeq + count, now);',
   }),
+  mutant('a-filled-gap-drops-the-queue', {
+    path: 'src/server/applier.ts',
+    from: 'pending.overtaken(session, nextSeq,',
+    to: 'pending.overtaken(session, expectedSeq,',
+  }),
   mutant('restores-without-the-first-segment', {
     path: 'src/server/peers/restoring.ts',
     from: 'const lacking = snapshot.segments.filter(',

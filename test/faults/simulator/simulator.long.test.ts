@@ -56,6 +56,11 @@ test.each([
   expect(failed?.violation?.message).toContain(message);
 });
 
+test('the simulator notices a server that drops queued commands, although the client resends them', async () => {
+  const failed = await runSeeds({ from: 3, count: 20, plan: {}, mutant: 'a-filled-gap-drops-the-queue', threads: 1 });
+  expect(failed?.violation?.check).toBe('keeps commands');
+});
+
 test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
   'the source text that the planted bug "%s" replaces still occurs exactly once in its file',
   (_, changes) => {
