@@ -17,6 +17,7 @@ import { Card, maxCardBytes } from '../values/cards';
 import { VERSION_0_5 } from '../values/cluster';
 import { DAY_MS, HOUR_MS } from '../values/limits';
 import { PageRecipients } from '../values/urgency';
+import { EndedAlerts } from './ended-alerts';
 import { PagingCards, TextChanges, TrackedAlerts } from './paging';
 import { maxRoomKeyUnits } from './rooms';
 import { messageKey, table } from './table';
@@ -61,9 +62,8 @@ export const Alerts = table('monitorAlerts', {
     author: ({ author }) => author,
     /** Indexes the firing alerts by the `messageKey` of their card. */
     firing: (row) => (row.state === 'firing' ? messageKey(row) : undefined),
-    /** The alerts that have ended, by author. */
-    ended: ({ state, author }) => (state === 'firing' ? undefined : author),
   },
+  customIndex: () => new EndedAlerts<Alert>(),
   owner: ({ author }) => author,
   bounds: (limits) => ({ rows: MAX_ALERTS.ofAll, room: maxRoomKeyUnits(limits) }),
   expiresAt: ({ endedAt }) => (endedAt === undefined ? undefined : endedAt + REMEMBERED_MS),

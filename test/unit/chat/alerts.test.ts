@@ -8,6 +8,7 @@ import type { Command } from '../../../src/chat/api/commands';
 import { withoutErased } from '../../../src/chat/api/scrub';
 import { AlertCards, Alerts, FLAPPING_MS, REMEMBERED_MS } from '../../../src/chat/state/alerts';
 import { type AlertEvent, MAX_ALERTS, MAX_ALERTS_IN_REPORT, STALE_MS } from '../../../src/chat/values/alerts';
+import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { utf8Length } from '../../../src/chat/values/text';
 import { keyFor } from '../../support/people';
@@ -28,7 +29,7 @@ import {
 } from './monitor';
 import { BOT, CAROL, post } from './on-call';
 import { runQuery } from './queries';
-import { ALICE, BOB, restored, say, verdicts, type World } from './world';
+import { ALICE, BOB, code, id, restored, say, verdicts, type World } from './world';
 
 const CRITICAL = { severity: 'critical' } as const;
 const RESOLVED = { state: 'resolved' } as const;
@@ -372,6 +373,47 @@ test("the resolved alerts of a webhook's alert storm do not block new alerts fro
       );
   post(world, ALICE, alert({ key: 'disk' }));
   expect(openAlerts(world)).toMatchObject([{ key: 'disk', title: 'disk' }]);
+});
+
+describe('a table that is full of resolved alerts', () => {
+  const OUTAGE = { startsAt: START_MS - HOUR_MS };
+  const [ONE, OTHER] = [id(0x400d), id(0x400e)];
+  const BATCH = 256;
+
+  /** Two webhooks with one budget take turns to report batches of resolved alerts. Each batch ends later than the one before it. */
+  function filled(count: number, version?: number): World {
+    const world = monitored(version);
+    for (const [nick, session] of Object.entries({ one: ONE, other: OTHER })) {
+      world.does(ALICE, { type: 'add-webhook', nick, room: 'lobby', renew: false, code: code(nick) });
+      world.open(session, '', { code: code(nick) });
+    }
+    for (let from = 0; from < count; from += BATCH) {
+      const events = numbered(BATCH, from).map((one) => ({ ...one, ...OUTAGE, ...RESOLVED }));
+      world.timeMs += 1;
+      post(world, from % (2 * BATCH) === 0 ? ONE : OTHER, alert(events, { card: undefined }));
+    }
+    return world;
+  }
+
+  test('forgets only as many of the oldest as a report needs, so that late copies of the others do not fire', () => {
+    const world = filled(MAX_ALERTS.ofOne);
+    post(world, ONE, alert([{ key: 'k0', ...OUTAGE, ...RESOLVED }, ...numbered(BATCH, 10_000)]));
+    const kept = new Set(Array.from(world.state.table(Alerts).rows(), ({ key }) => key));
+    const forgotten = numbered(MAX_ALERTS.ofOne).filter(({ key }) => !kept.has(key));
+    // The report names `k0`, so the other webhook's first alert goes in its place.
+    expect(forgotten).toEqual(numbered(BATCH, 1));
+    const late = numbered(BATCH - 1, BATCH + 1).map((one) => ({ ...one, ...OUTAGE }));
+    expect(post(world, OTHER, alert(late)).events).toEqual([]);
+  });
+
+  test.each([
+    ['charges a report only for the alerts that it displaces', VERSION_0_6, 1],
+    ['charges a report for all of them under the rules of 0.5.0', VERSION_0_5, MAX_ALERTS.ofOne],
+  ])('%s', (_, version, scanned) => {
+    const costWith = (count: number) =>
+      post(filled(count, version), ONE, alert({ key: 'disk' })).work.fanOut.get(keyFor(ALICE)) ?? 0;
+    expect(costWith(MAX_ALERTS.ofOne) - costWith(0)).toBe(16 * scanned);
+  });
 });
 
 describe('alert reports that arrive twice, late and in any order', () => {

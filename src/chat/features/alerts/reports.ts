@@ -362,7 +362,7 @@ class ReportReader {
 
   /**
    * If the table is too full for the report's new alerts, deletes the oldest resolved alerts of the author and of the
-   * accounts that share the author's budget.
+   * accounts that share the author's budget. It deletes no more than it must, because a late report of a forgotten alert pages again.
    * @returns how many rows the report may add
    */
   private makeRoom(): number {
@@ -376,11 +376,13 @@ class ReportReader {
     const needed = report.alerts.filter((event) => !this.known(event)).length - free();
     if (needed <= 0) return free();
     const { key: account = '' } = state.personNumbered(author.number) ?? {};
-    const ended = accountsOf(state, account).flatMap((one) => alerts.find('ended', state.people.get(one)?.number ?? 0));
-    this.application.work.chargeScan(account, ended.length);
+    const authors = accountsOf(state, account).map((one) => state.people.get(one)?.number ?? 0);
     const named = new Set(report.alerts.map((event) => this.known(event)));
-    const oldestFirst = ended.sort((a, b) => a.lastAt - b.lastAt || (Alerts.key(a) < Alerts.key(b) ? -1 : 1));
-    alerts.deleteAll(oldestFirst.filter((one) => !named.has(one)).slice(0, needed));
+    const forgotten = alerts.customIndex.oldest(authors, needed, named);
+    // Version 0.5.0 scanned all ended alerts. The charge decides which commands a round defers, so its rounds keep that charge.
+    const scanned = state.isEnabled(VERSION_0_6) ? forgotten.length : alerts.customIndex.count(authors);
+    this.application.work.chargeScan(account, scanned);
+    alerts.deleteAll(forgotten);
     return free();
   }
 
