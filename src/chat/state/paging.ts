@@ -68,6 +68,7 @@ export const TrackedAlerts = table('trackedAlerts', {
     unowned: (row) => (row.isFiring && !row.owner ? severityKey(row, row.severity) : undefined),
     alwaysPaging: (row) => (row.isFiring && !row.owner && row.alwaysPages ? severityKey(row, row.severity) : undefined),
     owned: (row) => row.owner && severityKey(row, row.owner.severity),
+    firingWithOwner: ({ author, isFiring, owner }) => (isFiring && owner ? author : undefined),
     answered: ({ key, isFiring, owner }) => (resolvesItself(key) && isFiring && owner ? 1 : undefined),
   },
   bounds: (limits) => ({ rows: MAX_ALERTS.ofAll + MAX_CARDS, room: maxRoomKeyUnits(limits) }),

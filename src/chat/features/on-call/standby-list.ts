@@ -1,12 +1,13 @@
 /** Builds the list from which a gateway pages while it reaches no majority (ADR 104). It follows the coverage of the trusted webhooks. */
 
 import { sha256 } from '#crypto';
+import { getOrInsert } from '../../../lib/multimap';
 import { text } from '../../../lib/schema';
 import { query } from '../../rules/feature';
 import { pagingRoomsOf, thresholdOf, trustedGroupOf } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups, Alerts } from '../../state/alerts';
-import { PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
+import { type Owner, PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import { peopleIn, Schedules, scheduleOf } from '../../state/schedules';
@@ -23,7 +24,7 @@ import { confirmedMethodsOf, Pagers } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
 import { isPaged, levelsOf, type Recipient, reachesSomebody, recipientIn } from './coverage';
 import { ownedUntil } from './ownership';
-import { availabilityIn, shiftsOf, takeovers } from './shifts';
+import { availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
 
 /** These bounds keep the list within one answer. An owned alert that is left out pages again, which is the safe side. */
 const MAX_ON_CALL = 2 * MAX_PAGED;
@@ -54,33 +55,61 @@ const numbersOfPaged = (recipients: readonly Recipient[]) =>
  * The next changes of a group's member. The state's time stands still in a quiet chat, but not beyond the schedule's `dueAt`,
  * so they are counted from there.
  */
-function comingShifts(state: ChatState, group: UserGroup, room: Room): StandbyLevel['shifts'] {
+function comingShifts(state: ChatState, group: UserGroup): readonly Shift[] | undefined {
   const schedule = scheduleOf(state, group);
   if (!schedule) return undefined;
   const until = Math.max(state.time, schedule.dueAt) + SHIFTS_AHEAD_MS;
-  return takeovers(shiftsOf(schedule, availabilityIn(state), until))
-    .slice(0, MAX_SHIFTS)
-    .map(({ from, person }) => ({
-      from,
-      people: numbersOfPaged([recipientIn(state, state.personNumbered(person) as Person, room, true)]),
-    }));
+  return takeovers(shiftsOf(schedule, availabilityIn(state), until)).slice(0, MAX_SHIFTS);
 }
 
-/** The groups that a trusted sender pages, and whether a page would reach somebody in them. */
-function routeOf(state: ChatState, author: number) {
-  const [room] = pagingRoomsOf(state, author);
-  const groups = room ? levelsOf(state, trustedGroupOf(state, author), room, true) : [];
-  const levels = groups.map(
-    ({ group, afterMs, recipients }): StandbyLevel => ({
-      afterMs,
-      people: numbersOfPaged(recipients),
-      shifts: comingShifts(state, group, room as Room),
-    }),
-  );
-  return { room, levels, isCovered: groups.some(reachesSomebody) };
+/** Works out whom the senders of one list page. Each gateway asks every second, so what they share is computed only once. */
+class Routes {
+  private readonly shiftsByGroup = new Map<UserGroup, readonly Shift[] | undefined>();
+  private readonly byGroupAndRoom = new Map<string, { levels: readonly StandbyLevel[]; isCovered: boolean }>();
+
+  constructor(private readonly state: ChatState) {}
+
+  /** The groups that a trusted sender pages, and whether a page would reach somebody in them. */
+  of(author: number) {
+    const [room] = pagingRoomsOf(this.state, author);
+    const first = trustedGroupOf(this.state, author);
+    if (!room || !first) return { room, levels: [], isCovered: false };
+    return { room, ...getOrInsert(this.byGroupAndRoom, `${first.number} ${room.key}`, () => this.from(first, room)) };
+  }
+
+  private from(first: UserGroup, room: Room) {
+    const { state } = this;
+    const groups = levelsOf(state, first, room, true);
+    const levels = groups.map(({ group, afterMs, recipients }): StandbyLevel => {
+      const coming = getOrInsert(this.shiftsByGroup, group, () => comingShifts(state, group));
+      const shifts = coming?.map(({ from, person }) => ({
+        from,
+        people: numbersOfPaged([recipientIn(state, state.personNumbered(person) as Person, room, true)]),
+      }));
+      return { afterMs, people: numbersOfPaged(recipients), shifts };
+    });
+    return { levels, isCovered: groups.some(reachesSomebody) };
+  }
 }
 
-function webhooksOf(state: ChatState, admins: readonly Person[]): readonly StandbyWebhook[] {
+/** Lists some of a sender's firing alerts that have an owner. It reads no others, because a storm leaves thousands. */
+function ownedAlerts(state: ChatState, author: number, max: number): StandbyWebhook['owned'] {
+  const tracked = state.table(TrackedAlerts);
+  const keys: string[] = [];
+  for (const key of tracked.keys('firingWithOwner', author)) {
+    if (keys.length === max) break;
+    keys.push(key);
+  }
+  return keys.sort().map((key) => {
+    const alert = tracked.of(key);
+    const owner = alert.owner as Owner;
+    const reported = alert.alwaysPages && !owner.snoozedUntil ? state.table(Alerts).get(key) : undefined;
+    const until = toWallTime(state, ownedUntil(state, owner, alert));
+    return { key: alert.key, severity: owner.severity, until, reportedAt: reported?.lastAt };
+  });
+}
+
+function webhooksOf(state: ChatState, routes: Routes, admins: readonly Person[]): readonly StandbyWebhook[] {
   const rules = state.table(AlertGroups).rows();
   const trusted = rules.filter(
     ({ author }) => author > 0 && trustedGroupOf(state, author) && !isLockedOut(state, author),
@@ -88,20 +117,9 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
   return trusted.flatMap(({ author }) => {
     const threshold = thresholdOf(state, author) as Threshold;
     const { key, nick } = state.personNumbered(author) as Person;
-    const { room, levels, isCovered } = routeOf(state, author);
+    const { room, levels, isCovered } = routes.of(author);
     if (!room) return [];
     const standIns = isCovered ? [] : admins;
-    const owned = state
-      .table(TrackedAlerts)
-      .find('author', author)
-      .flatMap((alert) => {
-        const { key, owner, isFiring, alwaysPages } = alert;
-        if (!owner || !isFiring) return [];
-        const reported =
-          alwaysPages && !owner.snoozedUntil ? state.table(Alerts).get(TrackedAlerts.key(alert)) : undefined;
-        const until = toWallTime(state, ownedUntil(state, owner, alert));
-        return { key, severity: owner.severity, until, reportedAt: reported?.lastAt };
-      });
     return {
       ...{ author, nick, threshold, snoozedUntil: snoozedUntil(state, author) },
       secretIds: state
@@ -109,7 +127,7 @@ function webhooksOf(state: ChatState, admins: readonly Person[]): readonly Stand
         .flatMap((one) => (state.isUsable(one) && one.hash ? lookupIdOf(one.hash) : [])),
       levels: [...levels, { afterMs: 0, people: standIns.map(({ number }) => number) }],
       mayShowTitles: !room.options.includes('invite-only') || standIns.every(({ rooms }) => rooms.has(room.key)),
-      owned: owned.slice(0, Math.floor(MAX_OWNED_OF_ALL / trusted.length)),
+      owned: ownedAlerts(state, author, Math.floor(MAX_OWNED_OF_ALL / trusted.length)),
     };
   });
 }
@@ -136,8 +154,9 @@ export const standbyList = query('standby-list', {
   answer: ({ state }, { known }) => {
     const everyAdmin = [...state.admins].map((key) => state.people.get(key) as Person);
     const admins = everyAdmin.filter(({ number }) => !isLockedOut(state, number)).sort((a, b) => a.number - b.number);
-    const webhooks = webhooksOf(state, admins);
-    const ownLevels = routeOf(state, 0).levels;
+    const routes = new Routes(state);
+    const webhooks = webhooksOf(state, routes, admins);
+    const ownLevels = routes.of(0).levels;
     const levels = [...ownLevels, ...webhooks.flatMap((one) => one.levels)].sort((a, b) => a.afterMs - b.afterMs);
     const onCall = [
       ...new Set([...levels, ...levels.flatMap(({ shifts = [] }) => shifts)].flatMap(({ people }) => people)),
