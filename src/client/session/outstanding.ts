@@ -46,7 +46,10 @@ export interface EarlierSend {
 /** The saved form of the pending commands, from which the next process resumes. */
 export type SavedCommands = Pick<SavedSession, 'settled' | 'sent' | 'done' | 'commands' | 'earlier'>;
 
-/** Finished commands are removed from the list in bulk, once there are more than this many, because removal copies the list. */
+/**
+ * Finished commands are removed from the list in bulk, because removal copies the list: once there are more than this many, or
+ * none is pending. An idle session must keep none, because those of a storm of alerts take megabytes.
+ */
 const COMPACT_AFTER = 1024;
 
 export class Outstanding {
@@ -225,7 +228,8 @@ export class Outstanding {
       else this.settled.add(seq);
     }
     while (this.settled.delete(this.firstSeq)) this.first += 1;
-    if (this.first > COMPACT_AFTER && this.first > this.commands.length / 2) {
+    const isEmpty = this.first === this.commands.length;
+    if (isEmpty || (this.first > COMPACT_AFTER && this.first > this.commands.length / 2)) {
       this.commands = this.commands.slice(this.first);
       this.first = 0;
     }

@@ -30,6 +30,11 @@ export const REMINDER_MS = DAY_MS;
 const OVERFLOW_EXPIRY_MS = 30 * MINUTE_MS;
 /** A new card is a follow-up if this many owned cards have the same title apart from its numbers. */
 const SIMILAR_CARDS = 3;
+/**
+ * A new row names its optional fields too. In Node 20, a copy that adds a field gets a hidden class of its own, which is larger
+ * than the row.
+ */
+const UNOWNED = { owner: undefined, mayBeNew: undefined, dueAt: undefined };
 
 type Reported = Pick<TrackedAlert, 'author' | 'room' | 'key' | 'index' | 'severity'>;
 /** How a report of an alert that already fires relates to its outage: it is the `same`, a `new` one, or may be `either`. */
@@ -76,7 +81,7 @@ export function onFiring(application: Application, alert: Reported, alwaysPages:
   const now = toPagingTime(state, time);
   const tracked = state.table(TrackedAlerts);
   const raised = { revision: state.position + 1, at: now };
-  const row = { author, room, key, index, severity, alwaysPages, isFiring: true, raised };
+  const row = { author, room, key, index, severity, alwaysPages, isFiring: true, raised, ...UNOWNED };
   const found = tracked.get(TrackedAlerts.key(row));
   const known = found && (found.isFiring || now < (found.dueAt as number)) ? found : undefined;
   const acknowledged = known?.owner?.snoozedUntil === undefined ? known?.owner : undefined;
@@ -91,9 +96,9 @@ export function onFiring(application: Application, alert: Reported, alwaysPages:
   // The monitor may never report this outage again, so its page cannot wait for a report after the acknowledgement's expiry.
   else if (acknowledged && (outage === 'either' || (known.isFiring && known.mayBeNew)))
     tracked.put({
-      ...known,
       ...row,
       raised: known.raised,
+      owner: known.owner,
       mayBeNew: true,
       dueAt: ownedUntil(state, acknowledged, alert),
     });
@@ -138,7 +143,7 @@ export function release(application: Application, alerts: readonly TrackedAlert[
   for (const alert of firingInOrder(alerts))
     recordRelease(application, alert, hasExpired(alert) ? 'expired' : 'owner-left');
   for (const alert of alerts) {
-    if (alert.isFiring) tracked.put({ ...alert, raised, owner: undefined, mayBeNew: undefined, dueAt: undefined });
+    if (alert.isFiring) tracked.put({ ...alert, raised, ...UNOWNED });
     else tracked.delete(TrackedAlerts.key(alert));
   }
 }
