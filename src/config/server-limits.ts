@@ -35,6 +35,12 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
      * milliseconds. Further queries wait for the next tick.
      */
     answerBytesPerTick: 4 * MIB,
+    /**
+     * Bulk queries wait while their gateway has not confirmed this many bytes of bulk answers (ADR 110). The window grows by
+     * `relayBytesPerMs` for each millisecond of the round trip, which is about as much as a gateway can handle.
+     */
+    relayWindowBytes: 128 * 1024,
+    relayBytesPerMs: 48 * 1024,
     /** The fraction of its time that this server may spend reading files for peers that catch up by copying its data. */
     restoreShare: 3 / 4,
     /** The burst allowance of the `restoreShare` limit, in milliseconds. It makes up for idle time between a peer's requests. */

@@ -27,6 +27,7 @@ import {
   bytesOfItem,
   type Cursor,
   type FromGateway,
+  MARK_CHANNEL,
   type RelayMessage,
   type ToGateway,
 } from '../../protocol/wire/relay';
@@ -248,12 +249,15 @@ export class Upstream {
   private onRelay({ items, cursor, epoch, more }: RelayMessage): void {
     if (this.server === 0 && !this.attachRetry.armed) return;
     this.seen = { position: cursor.position, epoch };
-    this.awaitedSinceMs = this.nowMs + this.options.limits.pingMs;
-    if (items.length > 0) {
-      this.lastItemMs = this.nowMs;
-      this.stalledUntilMs = 0;
-    }
+    const { nowMs } = this;
+    this.awaitedSinceMs = nowMs + this.options.limits.pingMs;
     for (const item of items) {
+      if (item.type === 'refund' && item.channel === MARK_CHANNEL) {
+        this.send({ type: 'confirm', bytes: item.bytes });
+        continue;
+      }
+      this.lastItemMs = nowMs;
+      this.stalledUntilMs = 0;
       if (item.type === 'attached') this.onAttached();
       // While stopping, pass nothing on: anonymous users' clients would learn that their sessions have ended, and open new ones.
       if (!this.onStopped) this.listener.onItem(item);

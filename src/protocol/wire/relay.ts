@@ -21,6 +21,8 @@ const FromGateway = union(
   typed('data', { channel: count, payload: bytes }),
   /** The channel's client has left. The gateway repeats this until it gets `unassign`. */
   typed('gone', { channel: count }),
+  /** Echoes a mark: the gateway has handled everything that came before it (ADR 110). */
+  typed('confirm', { bytes: count }),
 );
 export type FromGateway = Of<typeof FromGateway>;
 
@@ -42,6 +44,9 @@ const ToGateway = union(
   typed('attached', { channels: listOf(count), isReplayed: flag }),
 );
 export type ToGateway = Of<typeof ToGateway>;
+
+/** A `refund` for this channel is a mark, which the gateway echoes. No client has this number, so a gateway of 0.5.0 ignores it. */
+export const MARK_CHANNEL = 0;
 
 /**
  * Carries items from a server to a gateway's channels. `epoch` is the log's epoch at the cursor's position. If `more`

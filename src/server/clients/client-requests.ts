@@ -183,7 +183,15 @@ export class ClientRequests {
     const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
     const key = request.type === 'typing' ? '' : `${request.type} ${id}`;
     const budgetOwner = budgetOwnerOf(this.context.chat, person);
-    const isQueued = this.context.queries.enqueue(queue, start, budgetOwner, { cost, key, isUrgent: isGateway });
+    // The sessions of webhooks and gateways carry alerts and pages. They read no messages, so they need not wait for the window.
+    const window = () =>
+      isGateway || this.context.chat.isWebhook(person) ? undefined : this.gateways.windowFor(client, request);
+    const isQueued = this.context.queries.enqueue(queue, start, budgetOwner, {
+      cost,
+      key,
+      isUrgent: isGateway,
+      window,
+    });
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
 
@@ -512,7 +520,8 @@ export class ClientRequests {
   private onContent(client: AssignedClient, request: ContentRequest): void {
     const budgetOwner = budgetOwnerOf(this.context.chat, client.person || 'links');
     const start = (done: Done) => this.sendContent(client, request, done);
-    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, budgetOwner, { key: String(request.id) }))
+    const options = { key: String(request.id), window: () => this.gateways.windowFor(client, request) };
+    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, budgetOwner, options))
       this.sendTooMany(client, request.id);
   }
 

@@ -13,12 +13,19 @@ import type { EventRun } from '../../chat/values/events';
 import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
 import { Throttle } from '../../lib/rate';
-import { type ClientCodec, createClientCodec, type ServerMessage, TOO_LARGE } from '../../protocol/wire/client';
+import {
+  type ClientCodec,
+  type ClientRequest,
+  createClientCodec,
+  type ServerMessage,
+  TOO_LARGE,
+} from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
-import { type AttachRequest, bytesOfItem, type FromGateway } from '../../protocol/wire/relay';
+import { type AttachRequest, bytesOfItem, type FromGateway, MARK_CHANNEL } from '../../protocol/wire/relay';
 import type { Housekeeping } from '../housekeeping/housekeeping';
 import { type AssignedClient, type AttachedGateway, address } from '../state/assigned';
 import type { ServerContext } from '../state/context';
+import { RelayWindow } from '../state/relay-window';
 import type { PresenceUpdates } from './presence-updates';
 import { replayTo } from './replay';
 import type { Sync } from './sync';
@@ -31,6 +38,16 @@ const HEADER_BYTES = 1024;
  * branding, this many sessions per tick. Subscribing all at once would delay the first posts after the move.
  */
 const SUBSCRIBED_PER_TICK = 64;
+/** The requests whose answers can be large, each with the type of its answer. They wait for the gateway's window (ADR 110). */
+const BULK = {
+  read: 'page',
+  history: 'history',
+  thread: 'thread',
+  search: 'found',
+  export: 'export',
+  content: 'content',
+};
+const BULK_ANSWERS = new Set(Object.values(BULK));
 
 type OnRequest = (assignment: Assignment, request: ReturnType<ClientCodec['decodeRequest']>) => void;
 
@@ -68,6 +85,7 @@ export class Gateways {
       session: own.session,
       channels: new Map(),
       outbox: [],
+      window: new RelayWindow(this.context.options.limits.server),
       toSubscribe: [],
       heardMs: 0,
     };
@@ -80,6 +98,7 @@ export class Gateways {
     }
     gateway.toSubscribe = resumed;
     gateway.outbox.push({ type: 'attached', channels: [...gateway.channels.keys()], isReplayed });
+    this.mark(gateway);
     this.heartbeat(own, gateway);
   }
 
@@ -95,6 +114,7 @@ export class Gateways {
     if (!gateway) return this.context.unassign(own.assignment);
     if (items.length === 0) return this.heartbeat(own, gateway);
     for (const item of items) {
+      if (item.type === 'confirm') continue;
       const known = gateway.channels.get(item.channel);
       if (item.type === 'gone') {
         if (known) this.housekeeping.onGone(known.assignment, true);
@@ -105,6 +125,14 @@ export class Gateways {
       if (!known) this.housekeeping.onAssigned(assignment);
       onRequest(assignment, this.codec.decodeRequest(item.payload));
     }
+    // Open the window last, so that the small answers to this batch are sent ahead of the bulk answers that were waiting.
+    for (const item of items) if (item.type === 'confirm') gateway.window.onConfirmed(item.bytes, this.context.nowMs());
+  }
+
+  /** The window for which a client's request has to wait, if any. A request whose client has left is only discarded, and needs none. */
+  windowFor(client: AssignedClient, { type }: ClientRequest): RelayWindow | undefined {
+    const isAssigned = this.context.clients.get(client.assignment) === client;
+    return isAssigned && type in BULK ? client.via?.gateway.window : undefined;
   }
 
   endChannel(gateway: AttachedGateway, channel: number): void {
@@ -129,6 +157,7 @@ export class Gateways {
     const maxBytes = this.context.options.limits.transport.maxMessageBytes - HEADER_BYTES;
     for (const [gateway, channels] of hosted) {
       const item = { type: 'data', channels, payload } as const;
+      if (BULK_ANSWERS.has(message.type)) gateway.window.onSent(payload.length);
       if (bytesOfItem(item) <= maxBytes) gateway.outbox.push(item);
       else for (const client of clients) if (client.via?.gateway === gateway) this.refuseTooLarge(client, message);
     }
@@ -168,10 +197,18 @@ export class Gateways {
     gateway.heardMs = this.context.nowMs();
     const frame = { type: 'gateway', assignment: own.assignment, clients: gateway.channels.size } as const;
     this.context.send({ type: 'toBalancer', frame });
+    // The last confirmation may have been lost, and nothing else would ask for another.
+    if (gateway.window.isFull) this.mark(gateway);
     this.sendOutbox(own, gateway);
   }
 
-  private sendOutbox(own: AssignedClient, { outbox }: AttachedGateway): void {
+  private mark({ outbox, window }: AttachedGateway): void {
+    outbox.push({ type: 'refund', channel: MARK_CHANNEL, bytes: window.mark(this.context.nowMs()) });
+  }
+
+  private sendOutbox(own: AssignedClient, gateway: AttachedGateway): void {
+    const { outbox, window } = gateway;
+    if (outbox.length > 0 && window.isMarkDue(this.context.nowMs())) this.mark(gateway);
     const { position, epochs } = this.context.chat;
     const cursor = { position, presenceRound: this.presence.sentRound };
     const epoch = epochs.at(position);

@@ -9,6 +9,7 @@ import type { TokenBucket } from '../../lib/rate';
 import type { LoginRequest } from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 import type { ToGateway } from '../../protocol/wire/relay';
+import type { RelayWindow } from './relay-window';
 
 /** An upper bound on the numbers that one balancer gives to its client-to-server assignments. */
 const PER_BALANCER = 2 ** 32;
@@ -32,6 +33,7 @@ export interface AttachedGateway {
   readonly session: SessionId;
   readonly channels: Map<number, AssignedClient>;
   readonly outbox: ToGateway[];
+  readonly window: RelayWindow;
   /**
    * The gateway's clients that were resumed after it moved to this server, and are not yet subscribed again to their
    * settings and the chat's branding.

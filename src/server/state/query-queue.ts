@@ -10,6 +10,7 @@
  */
 
 import type { QueryLimits, ServerLimits } from '../../config/server-limits';
+import type { RelayWindow } from './relay-window';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
@@ -25,8 +26,11 @@ export const MAX_QUEUES_PER_PERSON = 4096;
 /** Runs a query, possibly asynchronously. It must call `done` exactly once, with the size of the response in bytes. */
 export type Start = (done: (bytes: number) => void) => void;
 
+type WindowOf = () => RelayWindow | undefined;
+const NO_WINDOW: WindowOf = () => undefined;
+
 interface Queue {
-  readonly waiting: { readonly start: Start; readonly cost: number; readonly key: string }[];
+  readonly waiting: { readonly start: Start; readonly cost: number; readonly key: string; readonly window: WindowOf }[];
   readonly isUrgent: boolean;
   isBusy: boolean;
 }
@@ -68,9 +72,15 @@ export class QueryQueue {
    * @param options.cost the part of the query's cost that is known in advance, in bytes. It is charged before the query
    * starts
    * @param options.key identifies the request. If a request with this key is still waiting, the new one takes its place
+   * @param options.window returns the gateway's window that must have room before the query starts, if there is one
    * @returns false if the queue is full, or the budget owner has too many queues; the query is then dropped
    */
-  enqueue(name: string, start: Start, budgetOwner: string, { isUrgent = false, cost = 0, key = '' } = {}): boolean {
+  enqueue(
+    name: string,
+    start: Start,
+    budgetOwner: string,
+    { isUrgent = false, cost = 0, key = '', window = NO_WINDOW } = {},
+  ): boolean {
     const reader = this.readers.get(budgetOwner) ?? {
       budgetOwner,
       queues: new Map(),
@@ -81,13 +91,13 @@ export class QueryQueue {
     const queue: Queue = reader.queues.get(name) ?? { waiting: [], isUrgent, isBusy: false };
     const repeated = key !== '' && queue.waiting.find((one) => one.key === key);
     if (repeated) {
-      Object.assign(repeated, { start, cost });
+      Object.assign(repeated, { start, cost, window });
       return true;
     }
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
     this.readers.set(budgetOwner, reader);
     reader.queues.set(name, queue);
-    queue.waiting.push({ start, cost, key });
+    queue.waiting.push({ start, cost, key, window });
     this.next(reader, name, queue);
     return true;
   }
@@ -101,14 +111,20 @@ export class QueryQueue {
     // Iterate over copies, because serving a query moves its person and its queue to the end.
     for (const [person, reader] of [...this.readers]) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
-      for (const [name, queue] of [...reader.queues]) this.next(reader, name, queue);
+      this.resume(reader);
       if (reader.credit === answerBytesAtOnce && reader.queues.size === 0) this.readers.delete(person);
     }
+  }
+
+  private resume(reader: Reader): void {
+    for (const [name, queue] of [...reader.queues]) this.next(reader, name, queue);
   }
 
   private next(reader: Reader, name: string, queue: Queue): void {
     if (this.isSaturated && !queue.isUrgent) return;
     if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
+    const window = queue.waiting[0]?.window();
+    if (window?.isFull) return window.wait(reader.budgetOwner, () => this.resume(reader));
     const query = queue.waiting.shift();
     if (!query) return;
     queue.isBusy = true;

@@ -1,0 +1,89 @@
+/**
+ * Flow control for the bulk answers that a server sends to one gateway (ADR 110). All clients of a gateway share one connection and
+ * one event loop, so whatever is in flight delays everybody's small answers, including those that page somebody.
+ *
+ * The server counts the bytes of bulk answers, and puts the count into the stream as a "mark". The gateway echoes each mark. Bulk
+ * queries start only while the unconfirmed bytes are fewer than the window.
+ */
+
+import type { ServerLimits } from '../../config/server-limits';
+
+/** The gateway confirms this many times per window, so that the server can send more before the gateway runs out of work. */
+const MARKS_PER_WINDOW = 4;
+/** Small answers are marked at most this often. Their confirmations are the quickest, so they measure the round trip best. */
+const PROBE_INTERVAL_MS = 1000;
+
+export class RelayWindow {
+  private sentBytes = 0;
+  private confirmedBytes = 0;
+  private lastMark = { bytes: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The mark whose round trip is being measured. */
+  private timedMark: typeof this.lastMark | undefined;
+  /** The quickest round trip so far. It stays undefined for a gateway of 0.5.0, which confirms nothing. */
+  private quickestMs: number | undefined;
+  /** For each budget owner who waits for the window, the function that starts their queries. */
+  private readonly waiting = new Map<string, () => void>();
+  /** How many bytes each budget owner is ahead of the one who was served last. Those who are not ahead have no entry. */
+  private readonly leads = new Map<string, number>();
+
+  constructor(private readonly limits: Pick<ServerLimits, 'relayWindowBytes' | 'relayBytesPerMs'>) {}
+
+  get isFull(): boolean {
+    if (this.quickestMs === undefined) return false;
+    const { relayWindowBytes, relayBytesPerMs } = this.limits;
+    return this.sentBytes - this.confirmedBytes >= relayWindowBytes + relayBytesPerMs * this.quickestMs;
+  }
+
+  onSent(bytes: number): void {
+    this.sentBytes += bytes;
+  }
+
+  isMarkDue(nowMs: number): boolean {
+    const unmarked = this.sentBytes - this.lastMark.bytes;
+    if (unmarked >= this.limits.relayWindowBytes / MARKS_PER_WINDOW) return true;
+    return unmarked > 0 && nowMs - this.lastMark.atMs >= PROBE_INTERVAL_MS;
+  }
+
+  /** @returns the count to send as a mark */
+  mark(nowMs: number): number {
+    // A mark counts as one byte, so that no two are equal. Otherwise an earlier mark's confirmation could be timed as this one's.
+    this.sentBytes += 1;
+    this.lastMark = { bytes: this.sentBytes, atMs: nowMs };
+    this.timedMark ??= this.lastMark;
+    return this.sentBytes;
+  }
+
+  /** Calls `resume` once, when the window has room and it is this budget owner's turn. */
+  wait(budgetOwner: string, resume: () => void): void {
+    this.waiting.set(budgetOwner, resume);
+  }
+
+  onConfirmed(bytes: number, nowMs: number): void {
+    // A count beyond the last mark belongs to an earlier attachment of the gateway.
+    if (bytes <= this.confirmedBytes || bytes > this.lastMark.bytes) return;
+    this.confirmedBytes = bytes;
+    if (this.timedMark && bytes >= this.timedMark.bytes) {
+      this.quickestMs = Math.min(this.quickestMs ?? Number.POSITIVE_INFINITY, nowMs - this.timedMark.atMs);
+      this.timedMark = undefined;
+    }
+    this.resumeInTurn();
+  }
+
+  /** Serves the waiting budget owners until the window is full, beginning with the one who has had the fewest bytes. */
+  private resumeInTurn(): void {
+    const leadOf = (budgetOwner: string) => this.leads.get(budgetOwner) ?? 0;
+    let lastLead = 0;
+    for (const [budgetOwner, resume] of [...this.waiting].sort(([a], [b]) => leadOf(a) - leadOf(b))) {
+      if (this.isFull) break;
+      const before = this.sentBytes;
+      lastLead = leadOf(budgetOwner);
+      this.waiting.delete(budgetOwner);
+      resume();
+      this.leads.set(budgetOwner, lastLead + this.sentBytes - before);
+    }
+    for (const [budgetOwner, lead] of this.leads) {
+      if (lead > lastLead) this.leads.set(budgetOwner, lead - lastLead);
+      else this.leads.delete(budgetOwner);
+    }
+  }
+}
