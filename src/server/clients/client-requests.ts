@@ -48,6 +48,7 @@ import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
 import { messagesOf, presentViewOf, viewOf } from '../state/delivery';
 import { MATCHING_COST, STEP_BYTES } from '../state/query-queue';
+import { BULK_TYPES, type RelayWindow } from '../state/relay-window';
 import type { Balancers } from './balancers';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import { coversFile, exportedView, grantOf, profileOf, readExport, type Scan, scanFor } from './exports';
@@ -183,16 +184,19 @@ export class ClientRequests {
     const cost = MATCHING_COST * textsIn(request).reduce((units, { length }) => units + length, 0);
     const key = request.type === 'typing' ? '' : `${request.type} ${id}`;
     const budgetOwner = budgetOwnerOf(this.context.chat, person);
-    // The sessions of webhooks and gateways carry alerts and pages. They read no messages, so they need not wait for the window.
-    const window = () =>
-      isGateway || this.context.chat.isWebhook(person) ? undefined : this.gateways.windowFor(client, request);
-    const isQueued = this.context.queries.enqueue(queue, start, budgetOwner, {
-      cost,
-      key,
-      isUrgent: isGateway,
-      window,
-    });
+    const options = { cost, key, isUrgent: isGateway, window: () => this.windowFor(client, request) };
+    const isQueued = this.context.queries.enqueue(queue, start, budgetOwner, options);
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
+  }
+
+  /** The gateway's window for which a request has to wait, if any (ADR 110). The request of a client that has left is only discarded. */
+  private windowFor(client: AssignedClient, { type }: ClientRequest): RelayWindow | undefined {
+    const { chat, clients } = this.context;
+    if (!BULK_TYPES.has(type) || clients.get(client.assignment) !== client) return undefined;
+    // The sessions of webhooks and gateways carry alerts and pages, and their reads return no messages.
+    return chat.isWebhook(client.person) || isGatewaySession(chat, client.session)
+      ? undefined
+      : client.via?.gateway.window;
   }
 
   private sendTooMany(client: AssignedClient, id: number): void {
@@ -520,7 +524,7 @@ export class ClientRequests {
   private onContent(client: AssignedClient, request: ContentRequest): void {
     const budgetOwner = budgetOwnerOf(this.context.chat, client.person || 'links');
     const start = (done: Done) => this.sendContent(client, request, done);
-    const options = { key: String(request.id), window: () => this.gateways.windowFor(client, request) };
+    const options = { key: String(request.id), window: () => this.windowFor(client, request) };
     if (!this.context.queries.enqueue(`content ${client.assignment}`, start, budgetOwner, options))
       this.sendTooMany(client, request.id);
   }

@@ -13,19 +13,13 @@ import type { EventRun } from '../../chat/values/events';
 import { inBatches } from '../../lib/batches';
 import { pushTo } from '../../lib/multimap';
 import { Throttle } from '../../lib/rate';
-import {
-  type ClientCodec,
-  type ClientRequest,
-  createClientCodec,
-  type ServerMessage,
-  TOO_LARGE,
-} from '../../protocol/wire/client';
+import { type ClientCodec, createClientCodec, type ServerMessage, TOO_LARGE } from '../../protocol/wire/client';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 import { type AttachRequest, bytesOfItem, type FromGateway, MARK_CHANNEL } from '../../protocol/wire/relay';
 import type { Housekeeping } from '../housekeeping/housekeeping';
 import { type AssignedClient, type AttachedGateway, address } from '../state/assigned';
 import type { ServerContext } from '../state/context';
-import { RelayWindow } from '../state/relay-window';
+import { BULK_TYPES, RelayWindow } from '../state/relay-window';
 import type { PresenceUpdates } from './presence-updates';
 import { replayTo } from './replay';
 import type { Sync } from './sync';
@@ -38,16 +32,6 @@ const HEADER_BYTES = 1024;
  * branding, this many sessions per tick. Subscribing all at once would delay the first posts after the move.
  */
 const SUBSCRIBED_PER_TICK = 64;
-/** The requests whose answers can be large, each with the type of its answer. They wait for the gateway's window (ADR 110). */
-const BULK = {
-  read: 'page',
-  history: 'history',
-  thread: 'thread',
-  search: 'found',
-  export: 'export',
-  content: 'content',
-};
-const BULK_ANSWERS = new Set(Object.values(BULK));
 
 type OnRequest = (assignment: Assignment, request: ReturnType<ClientCodec['decodeRequest']>) => void;
 
@@ -129,12 +113,6 @@ export class Gateways {
     for (const item of items) if (item.type === 'confirm') gateway.window.onConfirmed(item.bytes, this.context.nowMs());
   }
 
-  /** The window for which a client's request has to wait, if any. A request whose client has left is only discarded, and needs none. */
-  windowFor(client: AssignedClient, { type }: ClientRequest): RelayWindow | undefined {
-    const isAssigned = this.context.clients.get(client.assignment) === client;
-    return isAssigned && type in BULK ? client.via?.gateway.window : undefined;
-  }
-
   endChannel(gateway: AttachedGateway, channel: number): void {
     gateway.channels.delete(channel);
     gateway.outbox.push({ type: 'unassign', channel });
@@ -157,7 +135,7 @@ export class Gateways {
     const maxBytes = this.context.options.limits.transport.maxMessageBytes - HEADER_BYTES;
     for (const [gateway, channels] of hosted) {
       const item = { type: 'data', channels, payload } as const;
-      if (BULK_ANSWERS.has(message.type)) gateway.window.onSent(payload.length);
+      if (BULK_TYPES.has(message.type)) gateway.window.onSent(payload.length);
       if (bytesOfItem(item) <= maxBytes) gateway.outbox.push(item);
       else for (const client of clients) if (client.via?.gateway === gateway) this.refuseTooLarge(client, message);
     }

@@ -8,6 +8,8 @@
 
 import type { ServerLimits } from '../../config/server-limits';
 
+/** The types of the requests whose answers can be large, and the types of those answers. */
+export const BULK_TYPES = new Set(['read', 'page', 'history', 'thread', 'search', 'found', 'export', 'content']);
 /** The gateway confirms this many times per window, so that the server can send more before the gateway runs out of work. */
 const MARKS_PER_WINDOW = 4;
 /** Small answers are marked at most this often. Their confirmations are the quickest, so they measure the round trip best. */

@@ -26,6 +26,7 @@ import type { Applier } from '../../../src/server/applier';
 import type { ServerCore } from '../../../src/server/core';
 import type { Checkpoints } from '../../../src/server/disk/checkpoints';
 import type { RunningServer } from '../../../src/server/process';
+import type { AttachedGateway } from '../../../src/server/state/assigned';
 import type { ServerContext, ServerEffect } from '../../../src/server/state/context';
 import { judgeRollback } from '../../unit/paxos/allowed-faults';
 import { checkBounds } from './bounds';
@@ -49,6 +50,7 @@ export interface CoreInternals {
   readonly context: ServerContext;
   readonly restoring: { readonly active: boolean };
   readonly checkpoints: Checkpoints;
+  readonly gateways: { readonly attached: ReadonlyMap<unknown, AttachedGateway> };
 }
 
 /** The private fields of a running server's I/O layer (the "shell" around `ServerCore`) that the simulator accesses. */

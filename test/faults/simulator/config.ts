@@ -111,6 +111,9 @@ function limits({
       answerBytesPerSec: 20_000_000,
       answerBytesAtOnce: 200_000,
       answerBytesPerTick: 100_000,
+      // One page of history fills a gateway's window.
+      relayWindowBytes: 300,
+      relayBytesPerMs: 5,
       waitingBytes: 300_000,
     },
     // The balancer's queues are small enough to overflow when a client stops reading for a while.

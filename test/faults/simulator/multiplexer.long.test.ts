@@ -8,11 +8,14 @@ import { ChatSession } from '../../../src/client/session/chat-session';
 import type { Client, ConnectOptions } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { defaultLimits, type Limits } from '../../../src/config/limits';
+import { Upstream } from '../../../src/gateway/multiplexer/upstream';
 import type { Frames } from '../../../src/protocol/transport/transport';
 import { type DecodedBatch, decodeBatch } from '../../../src/protocol/wire/batch';
 import { createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
 import { decodeToClient, encodeClient, NO_PAYLOAD, OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { MAX_REQUEST_BYTES, MAX_SENT_BYTES } from '../../../src/protocol/wire/limits';
+import { Gateways } from '../../../src/server/clients/gateways';
+import { RelayWindow } from '../../../src/server/state/relay-window';
 import { person } from '../../support/people';
 import type { BalancerSlot, ServerSlot } from './cluster';
 import { VirtualGateway } from './gateways';
@@ -380,6 +383,86 @@ describe('limits', () => {
     const scene = new Scene({ ...limits, balancer: { ...limits.balancer, clients: 2 } });
     const opened = await scene.settled(Promise.all(['a', 'b', 'c'].map((nick) => scene.hosted(nick).session.opened)));
     expect(typesOf(opened ?? [])).toEqual(['welcome', 'welcome', 'error']);
+  });
+});
+
+describe('flow control', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  /** Sets up a room whose last page of history fills the window, and four readers behind the gateway. */
+  async function readers() {
+    const limits = defaultLimits();
+    const { scene, ann, bob } = await annAndBob({ ...limits, server: { ...limits.server, relayBytesPerMs: 0 } });
+    for (const letter of 'abcd') await scene.does(ann, say('dev', letter.repeat(60_000)));
+    const sessions = [1, 2, 3, 4].map((at) => scene.hosted(`reader${at}`).session);
+    for (const session of sessions) await scene.does(session, join('dev'));
+    await scene.pass(1000);
+    const answers: string[] = [];
+    const read = (session: ChatSession) =>
+      void session
+        .sendQuery({ type: 'history', room: 'dev', before: 0, limit: 4 })
+        .then(({ type }) => answers.push(type));
+    return { scene, bob, answers, readAll: () => sessions.forEach(read) };
+  }
+
+  /** Drops the gateway's confirmations until the returned spy is restored. */
+  function dropConfirmations() {
+    const { send } = Upstream.prototype;
+    return jest.spyOn(Upstream.prototype, 'send').mockImplementation(function (this: Upstream, item) {
+      if (item.type !== 'confirm') send.call(this, item);
+    });
+  }
+
+  test('while a page of history is unconfirmed, further pages wait, and posts and small queries do not', async () => {
+    const { scene, bob, answers, readAll } = await readers();
+    dropConfirmations();
+    readAll();
+    await scene.pass(500);
+    await scene.does(bob.session, say('dev', 'in between'));
+    expect(await scene.settled(bob.session.query('whois', { nick: 'ann' }))).toHaveLength(1);
+    expect(answers).toEqual(['history']);
+  });
+
+  test('after confirmations were lost, the next heartbeat opens the window', async () => {
+    const { scene, answers, readAll } = await readers();
+    const dropping = dropConfirmations();
+    readAll();
+    await scene.pass(500);
+    dropping.mockRestore();
+    await scene.pass(defaultLimits().client.pingMs + 200);
+    expect(answers).toEqual(Array(4).fill('history'));
+  });
+
+  test.each([
+    ['its server dies', (scene: Scene) => scene.killItsServer()],
+    ['batches to it are lost', (scene: Scene) => scene.whileDeaf(() => scene.pass(2000))],
+  ])('the readers who wait for the window of a gateway are served after %s', async (_, fault) => {
+    const { scene, answers, readAll } = await readers();
+    const dropping = dropConfirmations();
+    readAll();
+    await scene.pass(500);
+    const faulty = fault(scene);
+    dropping.mockRestore();
+    await faulty;
+    await scene.pass(5000);
+    expect(answers).toEqual(Array(4).fill('history'));
+  });
+
+  test('a gateway that never confirms, as in 0.5.0, is not waited for', async () => {
+    dropConfirmations();
+    const { scene, answers, readAll } = await readers();
+    readAll();
+    await scene.pass(500);
+    expect(answers).toEqual(Array(4).fill('history'));
+  });
+
+  test('a gateway confirms only marks, so a server of 0.5.0 gets no item that it cannot decode', async () => {
+    jest.spyOn(Gateways.prototype as unknown as { mark(): void }, 'mark').mockImplementation(() => {});
+    const confirmed = jest.spyOn(RelayWindow.prototype, 'onConfirmed');
+    const { scene, answers, readAll } = await readers();
+    readAll();
+    await scene.pass(3000);
+    expect([answers.length, confirmed.mock.calls]).toEqual([4, []]);
   });
 });
 

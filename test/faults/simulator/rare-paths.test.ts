@@ -34,7 +34,8 @@ function answer(promised: Ballot): RecoverReply {
 /** Sets up server 3 of five in recovery. It holds back all incoming messages, and the test decides which ones reach Paxos. */
 function recovering() {
   const bench = new Bench({ servers: 5, me: 3, state: { standing: 'recovering', incarnation: 2, vector: VECTOR } });
-  const core = { replica: bench.replica, restoring: {}, onPeer: () => [] } as unknown as ServerCore;
+  const gateways = { attached: new Map() };
+  const core = { replica: bench.replica, restoring: {}, gateways, onPeer: () => [] } as unknown as ServerCore;
   const paths = new RarePaths();
   const check = () => paths.after(core, 0);
   paths.watch(core);

@@ -67,6 +67,7 @@ export const RARE_PATHS = [
   'a session moved with its gateway',
   'a gateway returned home',
   'a gateway returned home again',
+  "a query that waited for its gateway's window",
   'the members changed',
   'a backup restored',
   'accepted values void after a change',
@@ -109,6 +110,8 @@ export class RarePaths {
   private readonly recovering = new Map<ServerCore, { readonly leaders: number; readonly isOutdated: boolean }>();
   private readonly observers = new Map<ServerCore, MessageObserver>();
   private readonly restoring = new Set<ServerCore>();
+  /** The gateways' windows for which queries are waiting. */
+  private readonly waitedFor = new WeakSet<object>();
 
   take(path: RarePath): void {
     this.counts.set(path, (this.counts.get(path) ?? 0) + 1);
@@ -186,7 +189,13 @@ export class RarePaths {
 
   /** Runs after each event of a server. `leaders` is the number of leaders that the run has had so far. */
   after(core: ServerCore, leaders: number): void {
-    const { replica, restoring } = core as unknown as CoreInternals;
+    const { replica, restoring, gateways } = core as unknown as CoreInternals;
+    for (const { window } of gateways.attached.values()) {
+      const { waiting } = window as unknown as { readonly waiting: ReadonlyMap<string, unknown> };
+      if (waiting.size === 0 && this.waitedFor.delete(window))
+        this.take("a query that waited for its gateway's window");
+      if (waiting.size > 0) this.waitedFor.add(window);
+    }
     if (restoring.active) this.restoring.add(core);
     else if (this.restoring.delete(core)) this.take('a snapshot not needed any more as rounds came first');
     const { memory } = replica.context;
