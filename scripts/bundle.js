@@ -3,6 +3,7 @@
  * module is in one file only, and a command loads only the files that it needs (docs/adr/0042-the-program-is-bundled.md).
  */
 'use strict';
+const { spawnSync } = require('node:child_process');
 const { readFileSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { buildSync } = require('esbuild');
@@ -21,11 +22,14 @@ const INCLUDED = ['@simplewebauthn/server', 'commander', 'zod'];
  * client library and the Paxos library replace the unbundled files that the compiler has written at the same paths.
  */
 const ENTRIES = {
-  'program/main': 'src/main.ts',
+  'program/main': 'scripts/start.js',
   'program/worker': 'src/store/search/worker.ts',
   'client/library/index': 'src/client/library/index.ts',
   'paxos/index': 'src/paxos/index.ts',
 };
+
+/** The exit status of `synod` for a wrong configuration. */
+const EXIT_CONFIG = 78;
 
 module.exports = { bundle };
 
@@ -68,6 +72,17 @@ function bundle(outdir) {
     path.join(outdir, 'program/LICENSES.txt'),
     licencesOf(Object.keys(metafile.inputs).map((file) => path.join(root, file))),
   );
+  recordCodeCache(outdir);
+}
+
+/** Runs `synod post` to cache its compiled code. Its configuration does not exist, so it ends once it has loaded its files. */
+function recordCodeCache(outdir) {
+  const post = [path.join(outdir, 'program/main.js'), 'post', '--config', path.join(outdir, 'none.json'), 'text'];
+  const args = ['--require', path.join(__dirname, 'record-code-cache.js'), ...post];
+  const { status, stderr } = spawnSync(process.execPath, args, {
+    env: { ...process.env, NODE_OPTIONS: '', SYNOD_TOKEN: '' },
+  });
+  if (status !== EXIT_CONFIG) throw new Error(`cannot cache the compiled code of synod post: ${stderr}`);
 }
 
 /** Rewrites a shared chunk's export list as a plain object. Otherwise esbuild would define two getters per name, which slows startup. */

@@ -6,7 +6,6 @@ import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/values/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
-import { prepareLookups } from '../protocol/transport/lookup';
 import { writeOutput } from './common/output';
 
 const CHAT_STATUSES = `
@@ -120,8 +119,10 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
         'code',
       ]),
     )
-    .hook('preAction', prepareLookups)
-    .action(async (words, flags) => (await import('./chat/post')).post(words, flags));
+    .action(async (words, flags) => {
+      const target = (await import('./chat/target')).prepareTarget(flags);
+      await (await import('./chat/post')).post(words, flags, target);
+    });
   userCommand(program, 'history', 'print the messages of a room, or search them')
     .option(
       '-r, --room <room>',

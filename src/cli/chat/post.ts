@@ -15,7 +15,7 @@ import { print, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { type AlertFlags, keyAndWords, positionOfEscalation, reportOf } from './alert';
 import { messageOf } from './message-text';
-import { chatTargetOf } from './target';
+import { chatTargetOf, type Target } from './target';
 import { followUrgent, verdictOf } from './urgent';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
@@ -36,14 +36,14 @@ const NOT_UTF8 = 'the text is not UTF-8, so nothing was posted; convert it with 
  * Runs `synod post`.
  * @param args the text; without any, it is read from standard input
  */
-export async function post(args: readonly string[], flags: PostFlags): Promise<void> {
+export async function post(args: readonly string[], flags: PostFlags, prepared?: Target): Promise<void> {
   // Node has already replaced invalid UTF-8 in the arguments with U+FFFD, so look for that character.
   if (args.some((word) => word.includes('\ufffd'))) throw new ExitError(EXIT.data, NOT_UTF8);
   const { key, words } = keyAndWords(args, flags);
   if (key && flags.file !== undefined) throw usageError('an alert cannot have a file; post it separately');
   if (flags.wait && !flags.urgent) throw usageError('--wait needs --urgent');
   if (flags.urgent && flags.file !== undefined) throw usageError('a file cannot be urgent; post it separately');
-  const target = chatTargetOf(flags);
+  const target = prepared ?? chatTargetOf(flags);
   const file =
     flags.file !== undefined &&
     (await fileAt(flags.file, flags.keepLocation).catch(({ message }: Error) => {

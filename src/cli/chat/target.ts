@@ -20,9 +20,11 @@ import {
   linkedEndpointsOf,
   MAX_BALANCERS,
 } from '../../config/schema';
+import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { freshRandom, thisMachine } from '../../lib/machine';
-import type { OnName } from '../../protocol/transport/names';
+import { prepareLookups } from '../../protocol/transport/lookup';
+import { isName, type OnName, partsOf } from '../../protocol/transport/names';
 import type { Addresses } from '../../protocol/wire/frames';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG } from '../common/context';
 import { usageError } from '../common/errors';
@@ -79,6 +81,14 @@ export function chatTargetOf(
       "SYNOD_TOKEN: the token lacks the address of its chat; copy the whole token, or name the chat's key file with --key",
     );
   return { ...targetOf(flags, token.clientKey), byToken: identityOfToken(token.secret) };
+}
+
+/** Finds the target early, so that the lookup helper, if needed, starts while the command loads. The command reports any error. */
+export function prepareTarget(flags: TargetFlags): Target | undefined {
+  const target = attempt(() => chatTargetOf(flags));
+  const hosts = target?.endpoints.flatMap((endpoint) => partsOf(endpoint)?.host ?? []);
+  if (hosts?.some((host) => isName(host) && host !== 'localhost')) prepareLookups();
+  return target;
 }
 
 /**
