@@ -1,6 +1,6 @@
 /** Test helpers: a chat with a webhook that reports alerts, and functions that return what its room shows. */
 
-import type { CommandOf } from '../../../src/chat/api/commands';
+import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import type { AlertEvent, AlertReport } from '../../../src/chat/values/alerts';
 import { storedDetails } from '../../../src/chat/values/notified';
 import { withEdits } from '../../../src/store/history/target-index';
@@ -73,4 +73,11 @@ export function pass(world: World, ms: number): Pick<Done, 'events'> {
     if (sweepDue(world.state, world.timeMs)) world.sweep(0);
   }
   return { events: world.history.slice(before) };
+}
+
+/** Applies a command that refers to the lobby's first message, together with the result of the server's lookup of that message. */
+export function aboutFirst(world: World, session: string, command: Command) {
+  const { position, author } = world.history.find(({ kind }) => kind === 'message') ?? { position: 0, author: 0 };
+  const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted: false }];
+  return world.apply({ type: 'resolved', group: world.group(session, command), messages, erasedAt: 0, resolved: [] });
 }

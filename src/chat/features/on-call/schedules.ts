@@ -31,9 +31,10 @@ import { formatLocalTime, parseInstant } from '../../values/local-times';
 import { type Refusal, refuse } from '../../values/refusals';
 import { applySchedule, applySchedules, costOf, formatTimeIn, outOfDateSchedules, tellScheduled } from './handovers';
 import { alertRooms, openAlerts } from './open-alerts';
+import { dueNotices, QUOTE_TRIGGERS, QuotingNotices, removeTitles } from './quoted-titles';
 import { findScheduled, mayCancel, mayCover, proposedSchedule, SCHEDULE_FIELDS } from './schedule-changes';
 import { onCall, preview, shiftList } from './shift-queries';
-import { availabilityIn, shiftsOf } from './shifts';
+import { availabilityIn, shiftsOf, TOLERANCE_MS } from './shifts';
 import { findMembers, formatNames } from './user-groups';
 
 const SINCE = { since: VERSION_0_6 };
@@ -198,15 +199,15 @@ const addOverride = command(
     if ('code' in span) return span;
     const refusal = countOverride(request, group);
     if (refusal) return refusal;
-    const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number };
+    const isImmediate = span.from === application.time;
+    const override = { id: state.newNumber(), person: person.number, ...span, by: sender.number, isImmediate };
     const covered = coveredBy(state, schedule, override);
     const when = `in @${group.name} ${formatOverride(schedule, override, application.time)}`;
     for (const one of covered)
       tellScheduled(application, group, one, (nameOf) => `${nameOf(person.number)} covers for you ${when}.`);
-    const isLater = span.from > application.time;
     const tellCover = (nameOf: (person: number) => string) =>
       covered.length > 0 ? `You cover for ${covered.map(nameOf).join(' and ')} ${when}.` : `You are on call ${when}.`;
-    tellScheduled(application, group, person.number, tellCover, { warns: isLater });
+    tellScheduled(application, group, person.number, tellCover, { warns: !isImmediate });
     // These notices say everything that those of the day before would.
     change(request, { ...schedule, overrides: [...schedule.overrides, override] }, [...covered, person.number]);
     application.audit(author, `put ${person.nick} on call ${when}`);
@@ -259,15 +260,23 @@ export const schedules = feature({
     { ...cancelOverride, ...SINCE },
   ],
   queries: [onCall, shiftList, preview, openAlerts, alertRooms],
-  tables: [Schedules, OverrideRates],
+  tables: [Schedules, OverrideRates, QuotingNotices],
   triggers: {
+    ...QUOTE_TRIGGERS,
     clockSetBack(state, ms) {
       const table = state.table(Schedules);
       for (const one of table.rows())
-        if (one.since > state.time - ms + HOUR_MS) table.put({ ...one, wasSetBack: true });
+        if (one.since > state.time - ms + TOLERANCE_MS) table.put({ ...one, wasSetBack: true });
     },
   },
   access: { guests: ['add-override', 'cancel-override', 'on-call', 'shifts', 'open-alerts', 'alert-rooms'] },
   // This runs right after accounts have ended, so that the later steps of that sweep page the right person.
-  timedWork: { order: 3, isDue: (state, now) => outOfDateSchedules(state, now).length > 0, run: applySchedules },
+  timedWork: {
+    order: 3,
+    isDue: (state, now) => outOfDateSchedules(state, now).length + dueNotices(state, now).length > 0,
+    run(application) {
+      applySchedules(application);
+      removeTitles(application);
+    },
+  },
 });
