@@ -4,7 +4,8 @@
  */
 'use strict';
 const { spawnSync } = require('node:child_process');
-const { readFileSync, writeFileSync } = require('node:fs');
+const { createHash } = require('node:crypto');
+const { readFileSync, renameSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { buildSync } = require('esbuild');
 const { dependencies } = require('../package.json');
@@ -22,7 +23,7 @@ const INCLUDED = ['@simplewebauthn/server', 'commander', 'zod'];
  * client library and the Paxos library replace the unbundled files that the compiler has written at the same paths.
  */
 const ENTRIES = {
-  'program/main': 'scripts/start.js',
+  'program/main': 'src/main.ts',
   'program/worker': 'src/store/search/worker.ts',
   'client/library/index': 'src/client/library/index.ts',
   'paxos/index': 'src/paxos/index.ts',
@@ -72,7 +73,17 @@ function bundle(outdir) {
     path.join(outdir, 'program/LICENSES.txt'),
     licencesOf(Object.keys(metafile.inputs).map((file) => path.join(root, file))),
   );
+  startFromCodeCache(path.join(outdir, 'program'));
   recordCodeCache(outdir);
+}
+
+/** Makes main.js install the code cache before it loads the program. It names the program by a hash, so it still identifies the build. */
+function startFromCodeCache(folder) {
+  const main = path.join(folder, 'main.js');
+  const name = `main-${createHash('sha256').update(readFileSync(main)).digest('hex').slice(0, 16)}.js`;
+  renameSync(main, path.join(folder, name));
+  const cache = readFileSync(path.join(__dirname, 'code-cache.js'), 'utf8');
+  writeFileSync(main, `${cache}\nuseCodeCache(__dirname);\nrequire('./${name}');\n`);
 }
 
 /** Runs `synod post` to cache its compiled code. Its configuration does not exist, so it ends once it has loaded its files. */

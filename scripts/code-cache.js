@@ -3,6 +3,8 @@
  *
  * Only the build writes it, beside each file. So whoever can change the cache can change the program anyway, and runs of the program
  * share nothing that they write. A cache that is missing, damaged or from another version of Node is ignored.
+ *
+ * The build copies this file to the start of the program's main.js, so it may require only Node's own modules.
  */
 'use strict';
 const { readFileSync } = require('node:fs');

@@ -12,11 +12,17 @@ const { cacheFileOf, replaceCompiler, seal } = require('./code-cache');
  */
 const MAX_EAGER_BYTES = 200_000;
 
+const compiled = [];
+process.once('exit', () => {
+  for (const { source, filename, script } of compiled)
+    writeFileSync(cacheFileOf(filename), seal(source, script.createCachedData()));
+});
+
 replaceCompiler(path.dirname(realpathSync(process.argv[1])), (source, filename) => {
   if (source.length <= MAX_EAGER_BYTES) setFlagsFromString('--no-lazy');
   const script = new Script(source, { filename });
   // Restore the default, because V8 accepts a cache only under the flags with which it was saved.
   setFlagsFromString('--lazy');
-  process.once('exit', () => writeFileSync(cacheFileOf(filename), seal(source, script.createCachedData())));
+  compiled.push({ source, filename, script });
   return script;
 });
