@@ -25,7 +25,7 @@ export class RelayWindow {
   private quickestMs: number | undefined;
   /** For each budget owner who waits for the window, the function that starts their queries. */
   private readonly waiting = new Map<string, () => void>();
-  /** How many bytes each budget owner is ahead of the one who was served last. Those who are not ahead have no entry. */
+  /** How many bytes each budget owner has had more than a newcomer. Those who are not ahead have no entry. */
   private readonly leads = new Map<string, number>();
 
   constructor(private readonly limits: Pick<ServerLimits, 'relayWindowBytes' | 'relayBytesPerMs'>) {}
@@ -83,8 +83,10 @@ export class RelayWindow {
       resume();
       this.leads.set(budgetOwner, lastLead + this.sentBytes - before);
     }
+    // Leave steady readers a lead of one window, so that whoever has read less than that goes ahead of them all.
+    const forgiven = Math.max(0, lastLead - this.limits.relayWindowBytes);
     for (const [budgetOwner, lead] of this.leads) {
-      if (lead > lastLead) this.leads.set(budgetOwner, lead - lastLead);
+      if (lead > forgiven) this.leads.set(budgetOwner, lead - forgiven);
       else this.leads.delete(budgetOwner);
     }
   }
