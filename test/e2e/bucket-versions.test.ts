@@ -2,10 +2,11 @@
 import fc from 'fast-check';
 import { DAY_MS } from '../../src/chat/values/limits';
 import type { RecoveryKey } from '../../src/config/keys/recovery-file';
+import { hashOfContent } from '../../src/store/journal/files';
 import { FORMAT } from '../../src/store/journal/folder';
 import { Bucket, newIdentity } from '../../src/tools/backup/bucket';
 import { chooseRestorePoint, openForReading } from '../../src/tools/backup/reading';
-import { nameOf, RestorePoints } from '../../src/tools/backup/restore-points';
+import { nameOf, RestorePoints, type Verified } from '../../src/tools/backup/restore-points';
 import { FakeBucket } from './bucket';
 
 // Jest cannot load age, which is an ES module. This stand-in puts the key before the content; bucket.test.ts runs the real one.
@@ -44,13 +45,13 @@ function bucketWith(keys: readonly RecoveryKey[], usesOldVersions = false): Buck
 }
 
 /** Adds a restore point whose log is `text`. @returns the keys of its manifest and its log on the server */
-async function add(text: string, keys = [oldKey]) {
+async function add(text: string, keys = [oldKey], nowMs = Date.now()) {
   const bucket = bucketWith(keys);
   const points = await RestorePoints.open(bucket);
   const name = nameOf('rounds', Buffer.from(text));
   await points.write(name, Buffer.from(text));
   const index = await points.putIndex({ files: [] });
-  const point = await points.add(Date.now(), {
+  const point = await points.add(nowMs, {
     format: FORMAT,
     logId: 'a',
     generation: 0,
@@ -103,8 +104,20 @@ describe('a restore reads old versions', () => {
     await bucketWith([oldKey]).write(name, Buffer.from('overwritten'));
     await bucketWith([oldKey]).write(logName, Buffer.from('overwritten'));
     server.put(logKey, Buffer.from('overwritten again'));
-    expect((await restored()).text).toBe('first');
+    expect(await restored()).toEqual({ text: 'first', warnings: expect.stringContaining('or overwritten') });
   });
+
+  test.each(['deleted', 'overwritten'])(
+    'but not those of a restore point from the future that was %s before the chat went on',
+    async (how) => {
+      const { manifestKey } = await add('from the future', [oldKey], Date.now() + 3 * DAY_MS);
+      if (how === 'deleted') server.remove(manifestKey);
+      else server.put(manifestKey, Buffer.from('overwritten'));
+      server.aheadMs = 1000;
+      await add('written later');
+      expect(await restored()).toEqual({ text: 'written later', warnings: '' });
+    },
+  );
 
   test('if it asks for a time before the oldest remaining restore point', async () => {
     const first = await add('first');
@@ -112,6 +125,56 @@ describe('a restore reads old versions', () => {
     server.remove(first.manifestKey);
     expect(await restored()).toEqual({ text: 'second', warnings: '' });
     expect((await restored([oldKey], first.timeMs)).text).toBe('first');
+  });
+});
+
+describe('a restore for a time before an attack', () => {
+  /** Writes a manifest that verifies, as anybody can who has the key. */
+  async function forge(name: string, manifest: object, keys = [oldKey]): Promise<void> {
+    const text = JSON.stringify(manifest);
+    await bucketWith(keys).write(name, Buffer.from(`${text}\n${hashOfContent(Buffer.from(name + text))}\n`));
+  }
+
+  test('finds the restore points that were deleted between two remaining ones', async () => {
+    await add('first');
+    const second = await add('second');
+    await add('third');
+    server.remove(second.manifestKey);
+    expect((await restored([oldKey], second.timeMs)).text).toBe('second');
+  });
+
+  test('ignores manifests that were overwritten, or added long after the time in their names', async () => {
+    const { name, timeMs } = await add('genuine');
+    server.aheadMs = DAY_MS;
+    await add('forged');
+    const { manifest } = (await (await RestorePoints.open(bucketWith([oldKey]))).newest()) as Verified;
+    await forge(name, manifest);
+    await forge(`points/${new Date(timeMs + 1000).toISOString().replaceAll(':', '-')}`, manifest);
+    expect(await restored([oldKey], timeMs + 2000)).toEqual({
+      text: 'genuine',
+      warnings: expect.stringContaining('long after'),
+    });
+  });
+
+  test('uses a bucket that was copied, although all its objects were written late', async () => {
+    server.aheadMs = DAY_MS;
+    const { timeMs } = await add('copied');
+    expect(await restored([oldKey], timeMs + 1)).toEqual({ text: 'copied', warnings: '' });
+  });
+
+  test('is not stopped by an invalid manifest that a replaced key has written', async () => {
+    await add('genuine', [newKey, oldKey]);
+    await forge('points/9999-01-01T00-00-00.000Z', {});
+    expect((await restored([newKey, oldKey])).text).toBe('genuine');
+  });
+});
+
+test('a restore for an earlier time warns of restore points that a wrong clock has named for the future', async () => {
+  await add('first');
+  await add('second', [oldKey], Date.now() + 3 * DAY_MS);
+  expect(await restored([oldKey], Date.now() + 1000)).toEqual({
+    text: 'first',
+    warnings: expect.stringContaining('clock'),
   });
 });
 

@@ -13,7 +13,7 @@
  */
 
 import * as z from 'zod';
-import { DAY_MS } from '../../chat/values/limits';
+import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
@@ -21,7 +21,6 @@ import { hashOfContent, isContentOf } from '../../store/journal/files';
 import { FORMAT, OLDEST_FORMAT } from '../../store/journal/folder';
 import { type Destination, INDEXES, type Listed, RESTORE_POINTS } from './destination';
 
-const HOUR_MS = 3_600_000;
 /**
  * How long a superseded restore point, or an object that no restore point needs, is kept. Somebody who is copying the
  * backup elsewhere has this long to finish.
@@ -157,16 +156,23 @@ export class RestorePoints {
     return [...this.stored.values()].reduce((sum, { bytes, isDeleted }) => (isDeleted ? sum : sum + bytes), 0);
   }
 
+  /** When the destination received a restore point, by its own clock. */
+  writtenMsOf({ name }: RestorePoint): number {
+    return this.stored.get(name)?.writtenMs ?? 0;
+  }
+
   /**
    * Whether an unreadable object may have been a restore point. One whose name is more than a day ahead of the time at
    * which it was written was not, and is ignored.
    */
-  isPlausible({ name, timeMs }: RestorePoint): boolean {
-    return timeMs < (this.stored.get(name)?.writtenMs ?? 0) + DAY_MS;
+  isPlausible(point: RestorePoint): boolean {
+    return point.timeMs < this.writtenMsOf(point) + DAY_MS;
   }
 
-  isDeleted({ name }: RestorePoint): boolean {
-    return this.stored.get(name)?.isDeleted ?? false;
+  /** Whether a restore point's manifest was deleted or overwritten, so that an old version of it is read. */
+  isOldVersion({ name }: RestorePoint): boolean {
+    const { isDeleted = false, firstVersion } = this.stored.get(name) ?? {};
+    return isDeleted || firstVersion !== undefined;
   }
 
   /** Treats a damaged object as missing, so that it is written again. */
@@ -228,14 +234,19 @@ export class RestorePoints {
   }
 
   private async readManifest(name: string, from: Destination | undefined): Promise<Manifest | undefined> {
-    if (!from || (this.stored.get(name)?.bytes ?? 0) > MAX_MANIFEST_BYTES) return undefined;
-    const text = verifiedTextOf(name, await from.read(name, (content) => verifiedTextOf(name, content) !== undefined));
+    const { bytes = 0, firstVersion } = this.stored.get(name) ?? {};
+    if (!from || bytes > MAX_MANIFEST_BYTES) return undefined;
+    // Synod never rewrites a manifest, so its first version is the genuine one.
+    const text = verifiedTextOf(name, await from.read(name, undefined, firstVersion));
     if (text === undefined) return this.readManifest(name, from.withOlderKey);
     const { data } = Manifest.safeParse(attempt(() => JSON.parse(text)));
-    if (!data || data.format > FORMAT)
-      throw new ExitError(EXIT.data, `${from.place}: written by a later version of Synod; use that version`);
-    if (from !== this.destination) this.olderKeys.set(data, from);
-    return data;
+    if (data && data.format <= FORMAT) {
+      if (from !== this.destination) this.olderKeys.set(data, from);
+      return data;
+    }
+    // Whoever has a replaced key must not be able to stop the backup.
+    if (from !== this.destination) return undefined;
+    throw new ExitError(EXIT.data, `${from.place}: written by a later version of Synod; use that version`);
   }
 
   /** The newest restore point whose manifest is authentic. */
@@ -281,7 +292,7 @@ export class RestorePoints {
 
   /** Whether any part of a restore point exists only as an old version. */
   needsOldVersions({ point, manifest, index }: Complete): boolean {
-    return [point.name, ...this.keysOf(manifest, index)].some((key) => this.stored.get(key)?.isDeleted);
+    return this.isOldVersion(point) || this.keysOf(manifest, index).some((key) => this.stored.get(key)?.isDeleted);
   }
 
   private keysOf(manifest: Manifest, index: Index | undefined): readonly string[] {
@@ -312,11 +323,12 @@ export class RestorePoints {
 
   /**
    * Deletes the expired restore points, and then the old objects that no remaining one needs.
+   * @param uploading the names of the objects that the next restore point will need
    * @returns the keys of the objects that are still needed
    */
-  async prune(nowMs: number, keepDays: number): Promise<ReadonlySet<string>> {
+  async prune(nowMs: number, keepDays: number, uploading: readonly string[] = []): Promise<ReadonlySet<string>> {
     for (const { name } of await this.expired(nowMs, keepDays)) await this.remove(name);
-    const needed = new Set<string>();
+    const needed = new Set(uploading.map((name) => this.destination.keyOf(name)));
     let isAllKnown = true;
     for (const point of this.all) {
       const manifest = await this.manifestOf(point);
@@ -332,6 +344,12 @@ export class RestorePoints {
     return needed;
   }
 
+  /** A cheap guess whether pruning would delete a restore point. Pruning itself reads all manifests. */
+  async hasExpired(nowMs: number, keepDays: number): Promise<boolean> {
+    for (const point of expiredOf(this.all, nowMs, keepDays)) if (await this.ifComplete(point)) return true;
+    return false;
+  }
+
   /**
    * Only a complete restore point replaces an earlier one. An incomplete or unreadable one is deleted once it is older
    * than the retention period, and a later complete one is a day old.
@@ -342,7 +360,7 @@ export class RestorePoints {
     for (const point of this.all) ((await this.ifComplete(point)) ? complete : others).push(point);
     const settledMs = complete.findLast(({ timeMs }) => timeMs < nowMs - GRACE_MS)?.timeMs ?? 0;
     const beforeMs = Math.min(settledMs, nowMs - keepDays * DAY_MS - GRACE_MS);
-    const stale = others.filter(({ name }) => (this.stored.get(name)?.writtenMs ?? 0) < beforeMs);
+    const stale = others.filter((point) => this.writtenMsOf(point) < beforeMs);
     return [...expiredOf(complete, nowMs, keepDays), ...stale];
   }
 
