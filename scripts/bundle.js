@@ -3,7 +3,9 @@
  * module is in one file only, and a command loads only the files that it needs (docs/adr/0042-the-program-is-bundled.md).
  */
 'use strict';
-const { readFileSync, writeFileSync } = require('node:fs');
+const { spawnSync } = require('node:child_process');
+const { createHash } = require('node:crypto');
+const { readFileSync, renameSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { buildSync } = require('esbuild');
 const { dependencies } = require('../package.json');
@@ -26,6 +28,9 @@ const ENTRIES = {
   'client/library/index': 'src/client/library/index.ts',
   'paxos/index': 'src/paxos/index.ts',
 };
+
+/** The exit status of `synod` for a wrong configuration. */
+const EXIT_CONFIG = 78;
 
 module.exports = { bundle };
 
@@ -68,6 +73,27 @@ function bundle(outdir) {
     path.join(outdir, 'program/LICENSES.txt'),
     licencesOf(Object.keys(metafile.inputs).map((file) => path.join(root, file))),
   );
+  startFromCodeCache(path.join(outdir, 'program'));
+  recordCodeCache(outdir);
+}
+
+/** Makes main.js install the code cache before it loads the program. It names the program by a hash, so it still identifies the build. */
+function startFromCodeCache(folder) {
+  const main = path.join(folder, 'main.js');
+  const name = `main-${createHash('sha256').update(readFileSync(main)).digest('hex').slice(0, 16)}.js`;
+  renameSync(main, path.join(folder, name));
+  const cache = readFileSync(path.join(__dirname, 'code-cache.js'), 'utf8');
+  writeFileSync(main, `${cache}\nuseCodeCache(__dirname);\nrequire('./${name}');\n`);
+}
+
+/** Runs `synod post` to cache its compiled code. Its configuration does not exist, so it ends once it has loaded its files. */
+function recordCodeCache(outdir) {
+  const post = [path.join(outdir, 'program/main.js'), 'post', '--config', path.join(outdir, 'none.json'), 'text'];
+  const args = ['--require', path.join(__dirname, 'record-code-cache.js'), ...post];
+  const { status, stderr } = spawnSync(process.execPath, args, {
+    env: { ...process.env, NODE_OPTIONS: '', SYNOD_TOKEN: '' },
+  });
+  if (status !== EXIT_CONFIG) throw new Error(`cannot cache the compiled code of synod post: ${stderr}`);
 }
 
 /** Rewrites a shared chunk's export list as a plain object. Otherwise esbuild would define two getters per name, which slows startup. */
