@@ -39,7 +39,7 @@ import { firstMessage, positionOf, type RoomSpan } from '../../store/history/mes
 import { isMessage, MAX_LATER, type Missed, readMissed, thinned } from '../../store/history/reading';
 import { type RoomView, readPageWithThreads, readThread } from '../../store/history/threads';
 import type { Work } from '../../store/journal/file-tasks';
-import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tasks';
+import { type Find, type Hits, NO_PROGRESS } from '../../store/search/tasks';
 import type { OutboxRequests } from '../outbox/outbox-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
@@ -80,7 +80,7 @@ const MAX_FOUND = 100;
 const MAX_NAMED = 200;
 /** Each millisecond of a search counts as this many bytes against the rate limit, so that nobody can monopolize the index. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
-/** A search counts against the rate limit according to its duration, but for at most this many milliseconds. */
+/** A search is charged for its duration in the index, but for at most this many milliseconds. One that fails is charged this many. */
 const MAX_PAID_MS = 250;
 /** About how many bytes of message text are compared with the search terms for one response. */
 const MATCHED_BYTES = 32 * 1024;
@@ -426,11 +426,9 @@ export class ClientRequests {
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(STEP_BYTES * naming);
     const { position } = this.context.chat;
-    let requestedAtMs = 0;
     let steps = naming;
     const task = (): Find => {
       const { chat } = this.context;
-      requestedAtMs = this.context.nowMs();
       const [rooms, choosing] = measureSteps(() => (room === '' ? searchedRooms(chat, client) : [room]));
       steps += choosing;
       const author = visiblePerson(chat, client, query.from)?.number ?? 0;
@@ -439,7 +437,7 @@ export class ClientRequests {
     };
     this.indexer.find(task, (result) => {
       const cost =
-        STEP_BYTES * steps + INDEX_BYTES_PER_MS * Math.min(this.context.nowMs() - requestedAtMs, MAX_PAID_MS);
+        STEP_BYTES * steps + INDEX_BYTES_PER_MS * Math.min(result.found?.ms ?? MAX_PAID_MS, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
@@ -451,7 +449,7 @@ export class ClientRequests {
   private sendFound(
     client: AssignedClient,
     { id, text, room }: RequestOf<'search'>,
-    { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
+    { places, before, indexed }: Hits & { readonly indexed: number },
     done: Done,
   ): void {
     const reading = () => readFound(this.context.history, places, text, MATCHED_BYTES);

@@ -17,7 +17,7 @@ import { attempt } from '../../lib/attempt';
 import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords, tokenOfCard } from './rows';
-import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
+import { type Find, type Hits, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;
@@ -180,8 +180,10 @@ class OpenIndex {
       case 'erase':
         this.change({ erased: task.round }, () => this.erase(task.erasure));
         return void this.checkpoint();
-      case 'find':
-        return this.find(task);
+      case 'find': {
+        const startMs = this.options.nowMs();
+        return { ...this.find(task), ms: this.options.nowMs() - startMs };
+      }
     }
   }
 
@@ -393,7 +395,7 @@ class OpenIndex {
 
   // ---- Finding ------------------------------------------------------------------------------------------------------
 
-  private find(task: Find): IndexResult['found'] {
+  private find(task: Find): Hits {
     const { since, before, limit } = task;
     const until = task.until || Number.MAX_SAFE_INTEGER;
     this.loadRooms(task.rooms);

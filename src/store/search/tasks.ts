@@ -2,6 +2,12 @@
 import type { StoredErasure } from '../../chat/state/erasure';
 import type { ParsedQuery } from '../../chat/values/search-query';
 
+/**
+ * The number of characters per full-text (FTS5) table. It is a trade-off: erasing many messages rebuilds a whole table,
+ * but more tables slow down every search.
+ */
+export const PART_SIZE = 16 * 1024 * 1024;
+
 /** How much of the log the search index covers. */
 export interface Progress {
   /** The ID of the log that the index was built from, or '' if there is none. */
@@ -61,12 +67,18 @@ export interface SearchHit {
   readonly messageIndex: number;
 }
 
+/** The matches of a search, newest first. Positions below `before` were not searched; it is 0 if the search is complete. */
+export interface Hits {
+  readonly places: readonly SearchHit[];
+  readonly before: number;
+}
+
 export interface IndexResult {
   readonly progress: Progress;
   /** Whether the whole index has been checked for damage since it was opened. */
   readonly isChecked: boolean;
-  /** For `find`: the matches, newest first. Positions below `before` were not searched; it is 0 if the search is complete. */
-  readonly found?: { readonly places: readonly SearchHit[]; readonly before: number };
+  /** For `find`: the result, and the milliseconds that the search itself took, without any wait for the index. */
+  readonly found?: Hits & { readonly ms: number };
   /** The reason why the task failed. The index is empty after a failure. */
   readonly failure?: string;
 }

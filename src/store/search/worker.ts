@@ -5,13 +5,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { attempt } from '../../lib/attempt';
 import { systemClock } from '../../lib/machine';
 import { IndexDatabase } from './database';
-import type { IndexTask } from './tasks';
-
-/**
- * The number of characters per full-text (FTS5) table. It is a trade-off: erasing many messages rebuilds a whole table,
- * but more tables slow down every search.
- */
-const PART_SIZE = 16 * 1024 * 1024;
+import { type IndexTask, PART_SIZE } from './tasks';
 
 const database = new IndexDatabase({ folder: workerData, partSize: PART_SIZE, nowMs: systemClock.monotonicMs });
 
@@ -19,7 +13,12 @@ const database = new IndexDatabase({ folder: workerData, partSize: PART_SIZE, no
 // server. Errors are ignored, because a sandbox may forbid the call.
 if (process.platform === 'linux') attempt(() => setPriority(constants.priority.PRIORITY_BELOW_NORMAL));
 
-parentPort?.on('message', (task: IndexTask) => parentPort?.postMessage(database.run(task)));
+parentPort?.on('message', (task: IndexTask) => {
+  const result = database.run(task);
+  // These two figures are per thread. Apart from array buffers, nearly all of its external memory is WebAssembly's.
+  const { external, arrayBuffers } = process.memoryUsage();
+  parentPort?.postMessage({ result, sqliteBytes: external - arrayBuffers });
+});
 
 // biome-ignore lint/complexity/noUselessEmptyExport: without an export, the bundler takes this file for CommonJS
 export {};

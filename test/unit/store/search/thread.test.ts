@@ -3,7 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
+import { DAY_MS } from '../../../../src/chat/values/limits';
+import { ANYTHING } from '../../../../src/chat/values/search-query';
 import { systemTimers, type Timers } from '../../../../src/lib/machine';
+import type { SearchIndex } from '../../../../src/store/search/tasks';
 import { indexInThread } from '../../../../src/store/search/thread';
 
 const PROGRESS = { logId: 'log', position: 7, epoch: 'first', erased: 3 };
@@ -40,4 +43,41 @@ test("the search index's worker thread exits when it is idle or has indexed a lo
   await index.close();
   expect(terminate).toHaveBeenCalledTimes(2);
   rmSync(folder, { recursive: true });
+});
+
+describe('an idle worker thread', () => {
+  const FIND = { ...ANYTHING, type: 'find', text: 'tulip', rooms: ['lobby'], author: 0, before: 9, limit: 20 } as const;
+  let folder: string;
+  let index: SearchIndex;
+  let idleMs: number;
+
+  beforeEach(() => {
+    folder = mkdtempSync(path.join(tmpdir(), 'synod-index-'));
+    const after = (ms: number) => {
+      idleMs = ms;
+      return () => {};
+    };
+    index = indexInThread(folder, { ...systemTimers, after });
+  });
+
+  afterEach(async () => {
+    await index.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  test('is kept for a day once it has served a search, also if other tasks follow', async () => {
+    await index.run({ type: 'look' });
+    expect(idleMs).toBe(30_000);
+    await index.run(FIND);
+    expect(idleMs).toBe(DAY_MS);
+    await index.run({ type: 'look' });
+    expect(idleMs).toBe(DAY_MS);
+  });
+
+  test("ends after half a minute if a search has made SQLite's memory grow", async () => {
+    await index.run(FIND);
+    // SQLite gets the names of all searched rooms as one text.
+    const { failure } = await index.run({ ...FIND, rooms: ['x'.repeat(16_000_000)] });
+    expect([failure, idleMs]).toEqual([undefined, 30_000]);
+  });
 });
