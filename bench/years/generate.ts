@@ -32,6 +32,7 @@ const CHUNK_BYTES = 64 * 1024;
 const random = seededRandom(1);
 const pick = (count: number) => randomInt(random, 0, count);
 const WORDS = Array.from({ length: 50_000 }, () => pick(36 ** (3 + pick(4))).toString(36));
+export const COMMON_WORD = WORDS[0] as string;
 /** Generates a message of about 100 bytes. Word frequencies follow Zipf's law, as in a natural language. */
 const newText = () => Array.from({ length: 18 }, () => WORDS[Math.floor(WORDS.length ** random.next()) - 1]).join(' ');
 

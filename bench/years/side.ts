@@ -3,8 +3,6 @@
  * sends each result to it.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
-import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChatSession } from '../../src/client/session/chat-session';
 import type { ClientEvent, ErrorEvent } from '../../src/client/session/events';
@@ -13,12 +11,14 @@ import { deferred } from '../../src/lib/deferred';
 import { endWith, progress } from '../../test/support/harness/command';
 import { figure, quantile } from '../../test/support/harness/figures';
 import { modulesOf } from '../against/modules';
-import { Filling, nickOf } from '../history/filling';
+import { nickOf } from '../history/filling';
 import type { BenchCluster } from '../lib/cluster';
-import { cpuMsOf, isBusy, residentMbOf, sizeMbOf, writtenBytesOf } from '../lib/usage';
-import { DEAD_ROOM, generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
+import { cpuMsOf, residentMbOf, sizeMbOf, writtenBytesOf } from '../lib/usage';
+import { type DataSettings, fillWithChat, fillWithIndex, indexFolderOf } from './data';
+import { DEAD_ROOM, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, say, THREAD_ROOM } from './generate';
+import { pidsOf, untilIdle, untilIndexed } from './idle';
 
-export type Settings = Size & { readonly uploadMb: number; readonly data?: string | undefined };
+export type Settings = DataSettings & { readonly uploadMb: number; readonly only?: 'reads' | 'costs' };
 export type Figure = readonly [name: string, value: number];
 
 /** The room of everything that is posted during the measurement. */
@@ -26,14 +26,36 @@ const LIVE_ROOM = 'live';
 const MENTIONS = 20;
 const SIDEBAR_VERSION = 18;
 const STARTS = 7;
-const QUERY_TURNS = 21;
+const QUERY_TURNS = 7;
+const PAIR_TURNS = 5;
+const IDLE_TURNS = 2;
+/** This pause is long enough for an unused search thread to end. */
+const IDLE_MS = 31_000;
+/** An empty query budget is full again after this time. */
+const REFILL_MS = 150;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
-/** A server begins to build or check its search index at most this long after it starts. */
-const INDEX_DELAY_MS = 6000;
-/** An idle server uses less CPU time than this in a second. */
-const IDLE_CPU_MS = 60;
 const STATUS_EVERY_MS = 250;
+
+const readOf = <Sent extends Query>(name: string, expected: number, query: Sent) => ({ name, expected, query });
+const pageOf = (room: string) => ({ type: 'history', room, before: 0, limit: PAGE }) as const;
+const READS = {
+  search: readOf('search in all rooms', 1, { type: 'search', room: '', text: RARE_WORD, before: 0, limit: 20 }),
+  busy: readOf('opening a busy room', PAGE, pageOf(LOBBY)),
+  quiet: readOf('opening a quiet room', PAGE, pageOf(QUIET_ROOM)),
+  dead: readOf('opening a long dead room', PAGE, pageOf(DEAD_ROOM)),
+  thread: readOf('opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }),
+  inbox: readOf('opening the inbox', MENTIONS, { type: 'inbox' }),
+  sidebar: readOf('opening the sidebar', 1, { type: 'sidebar', room: '' }),
+};
+type Read = (typeof READS)[keyof typeof READS];
+/** Reads that a person makes one right after the other. The second is measured, with any wait for the budget that the first has spent. */
+const PAIRS = [
+  ['the inbox after a thread', READS.thread, READS.inbox],
+  ['a long dead room after a quiet one', READS.quiet, READS.dead],
+  ['a room after the sidebar', READS.sidebar, READS.dead],
+  ['the search, repeated', READS.search, READS.search],
+] as const;
 
 const [root = '', json = ''] = process.argv.slice(2);
 const settings: Settings = JSON.parse(json);
@@ -44,29 +66,30 @@ process.once('disconnect', () => process.exit(1));
 endWith(run());
 
 async function run(): Promise<void> {
-  cluster = await build.BenchCluster.create({ servers: 3, storage: 'disk' });
+  const isReadsOnly = settings.only === 'reads';
+  cluster = await build.BenchCluster.create({ servers: isReadsOnly ? 1 : 3, storage: 'disk' });
   try {
-    const { data = cluster.folder, messages, people, rooms, filesMb } = settings;
-    const folder = path.resolve(data, `generated-${messages}-${people}-${rooms}-${filesMb}`);
-    if (!existsSync(folder)) {
-      const unfinished = path.join(cluster.folder, 'generating');
-      mkdirSync(data, { recursive: true });
-      await generate(await Filling.begin(build, cluster.config, unfinished), settings, cluster.firstKey);
-      renameSync(unfinished, folder);
-    }
-    // The folder already has a snapshot, so `fill` only links its files into the servers' folders.
-    await build.fill(cluster.config, { folder });
-    await Promise.race([measure(), cluster.broken]);
+    await fillWithChat(build, cluster, settings);
+    await Promise.race([isReadsOnly ? measureReads() : measure(), cluster.broken]);
   } finally {
     await cluster.stop();
   }
 }
 
+async function measureReads(): Promise<void> {
+  await fillWithIndex(build, cluster, settings);
+  await cluster.serve();
+  await untilIndexed(cluster);
+  const [reader, poster] = [await connect(nickOf(0)), await connect('ann')];
+  await measureQueries(reader, poster);
+  for (const session of [reader, poster]) await session.close();
+}
+
 async function measure(): Promise<void> {
   report('data without the index: MB', sizeMbOf(cluster.dataDir(1)));
   await cluster.serve();
-  await reportCost('building the index', () => sleep(INDEX_DELAY_MS));
-  report('size of the index: MB', sizeMbOf(path.join(cluster.dataDir(1), 'search')));
+  await reportCost('building the index', () => untilIndexed(cluster));
+  report('size of the index: MB', sizeMbOf(indexFolderOf(cluster)));
   await measureStart();
 
   const erased = deferred<boolean>();
@@ -77,9 +100,7 @@ async function measure(): Promise<void> {
   // servers.
   const posters = [await connect('ann'), await connect('bob'), await connect('cy')] as const;
   await done(reader.post(say(LIVE_ROOM, 'to be erased')));
-  for (let count = 0; count < MENTIONS; count += 1)
-    await done(posters[0].post(say(LIVE_ROOM, `@${reader.nick} hello`)));
-  await measureQueries(reader);
+  await measureQueries(reader, posters[0]);
   report('memory: MB', perServer(residentMbOf));
   await reportCost('erasing one new message', async () => {
     await done(reader.post({ type: 'delete', room: LIVE_ROOM, index: 1 }));
@@ -104,38 +125,52 @@ async function measureStart(): Promise<void> {
     starts.push(cpuSeconds());
   }
   report('start, until it serves: CPU s', figure(starts, 2).median);
-  await sleep(INDEX_DELAY_MS);
-  await untilIdle();
+  await untilIndexed(cluster);
   report('start, with the index check: CPU s', cpuSeconds());
 }
 
-async function measureQueries(reader: ChatSession): Promise<void> {
-  const queries = [
-    ['search in all rooms', 1, { type: 'search', room: '', text: RARE_WORD, before: 0, limit: 20 }],
-    ['opening a busy room', PAGE, { type: 'history', room: LOBBY, before: 0, limit: PAGE }],
-    ['opening a quiet room', PAGE, { type: 'history', room: QUIET_ROOM, before: 0, limit: PAGE }],
-    ['opening a long dead room', PAGE, { type: 'history', room: DEAD_ROOM, before: 0, limit: PAGE }],
-    ['opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }],
-    ['opening the inbox', MENTIONS, { type: 'inbox' }],
-    ['opening the sidebar', 1, { type: 'sidebar', room: '' }],
-  ] as const satisfies readonly (readonly [string, number, Query])[];
-  for (const [name, expected, query] of queries) {
-    if (query.type === 'sidebar' && build.PROTOCOL_VERSION < SIDEBAR_VERSION) continue;
-    const times: number[] = [];
-    while (times.length < QUERY_TURNS) {
-      const ms = await timeOf(async () => {
-        const answer = await done(reader.sendQuery(query));
-        if (answer.type === 'found' && answer.indexed !== undefined) throw new Error('the search index is incomplete');
-        const { length } = answer.type === 'sidebar' ? answer.rows : 'items' in answer ? answer.items : answer.messages;
-        if (length < expected) throw new Error(`${name} gave ${length} of ${expected} results`);
-      });
-      times.push(ms);
-      // Pause between reads, because the benchmark would otherwise measure the server's rate limit instead of the read.
-      await sleep(2 * ms + 30);
-    }
-    report(`${name}: first ms`, times[0] as number);
-    report(`${name}: p50 ms`, quantile(Float64Array.from(times).sort(), 0.5));
+async function measureQueries(reader: ChatSession, poster: ChatSession): Promise<void> {
+  for (let count = 0; count < MENTIONS; count += 1) await done(poster.post(say(LIVE_ROOM, `@${reader.nick} hello`)));
+  const isSupported = ({ query }: Read) => query.type !== 'sidebar' || build.PROTOCOL_VERSION >= SIDEBAR_VERSION;
+  const timeOfRead = ({ name, expected, query }: Read) =>
+    timeOf(async () => {
+      const answer = await done(reader.sendQuery(query));
+      if (answer.type === 'found' && answer.indexed !== undefined) throw new Error('the search index is incomplete');
+      const { length } = answer.type === 'sidebar' ? answer.rows : 'items' in answer ? answer.items : answer.messages;
+      if (length < expected) throw new Error(`${name} gave ${length} of ${expected} results`);
+    });
+  // A read that overdraws the reader's budget delays the next one. A query that costs next to nothing takes that wait instead, and the
+  // pause after it refills the budget. So each measurement starts with a full budget, and a wait shows up in the row of its cause.
+  const rest = async () => {
+    const waitMs = await timeOf(() => done(reader.sendQuery({ type: 'query', what: 'locks', args: { name: '' } })));
+    await sleep(REFILL_MS);
+    return waitMs;
+  };
+  for (const read of Object.values(READS).filter(isSupported)) {
+    const turns = await repeat(QUERY_TURNS, async () => [await timeOfRead(read), await rest()] as const);
+    report(`${read.name}: first ms`, turns[0]?.[0] as number);
+    report(`${read.name}: p50 ms`, median(turns.map(([ms]) => ms)));
+    report(`${read.name}: the next query, p50 ms`, median(turns.map(([, waitMs]) => waitMs)));
   }
+  for (const [name, first, second] of PAIRS.filter(([, one]) => isSupported(one))) {
+    const times = await repeat(PAIR_TURNS, async () => {
+      await timeOfRead(first);
+      return timeOfRead(second).finally(rest);
+    });
+    report(`${name}: p50 ms`, median(times));
+  }
+  const afterPause = await repeat(IDLE_TURNS, () => sleep(IDLE_MS).then(() => timeOfRead(READS.search)));
+  report('the search after half a minute: mean ms', afterPause.reduce((sum, ms) => sum + ms) / IDLE_TURNS);
+}
+
+async function repeat<Result>(turns: number, act: () => Promise<Result>): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  while (results.length < turns) results.push(await act());
+  return results;
+}
+
+function median(values: readonly number[]): number {
+  return quantile(Float64Array.from(values).sort(), 0.5);
 }
 
 async function measurePosts(uploader: ChatSession, posters: readonly ChatSession[]): Promise<void> {
@@ -166,23 +201,9 @@ async function reportCost(name: string, act: () => Promise<unknown>): Promise<vo
   const cpuMs = perServer(cpuMsOf);
   const bytes = perServer(writtenBytesOf);
   await act();
-  await untilIdle();
+  await untilIdle(cluster);
   report(`${name}: CPU s`, (perServer(cpuMsOf) - cpuMs) / 1000);
   report(`${name}: MB written`, (perServer(writtenBytesOf) - bytes) / MB);
-}
-
-/**
- * Waits until all servers have been idle for one second. Low CPU time is not enough, because on a busy machine the search index's thread
- * may have work but get almost no CPU time. So this also checks the state of the threads.
- */
-async function untilIdle(): Promise<void> {
-  const before = pids().map((pid) => ({ pid, cpuMs: cpuMsOf(pid) }));
-  let alwaysBusy = pids();
-  for (let sample = 0; sample < 10; sample += 1) {
-    alwaysBusy = alwaysBusy.filter(isBusy);
-    await sleep(100);
-  }
-  if (alwaysBusy.length > 0 || before.some(({ pid, cpuMs }) => cpuMsOf(pid) - cpuMs > IDLE_CPU_MS)) await untilIdle();
 }
 
 async function stopFollower(): Promise<number> {
@@ -218,12 +239,8 @@ async function timeOf(act: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs;
 }
 
-function pids(): readonly number[] {
-  return cluster.serverIds.map((id) => cluster.pidOf(`server ${id}`));
-}
-
 function perServer(of: (pid: number) => number): number {
-  return pids().reduce((sum, pid) => sum + of(pid), 0) / pids().length;
+  return pidsOf(cluster).reduce((sum, pid) => sum + of(pid), 0) / pidsOf(cluster).length;
 }
 
 function report(...figure: Figure): void {

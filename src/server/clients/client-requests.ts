@@ -436,8 +436,7 @@ export class ClientRequests {
       return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
-      const cost =
-        STEP_BYTES * steps + INDEX_BYTES_PER_MS * Math.min(result.found?.ms ?? MAX_PAID_MS, MAX_PAID_MS);
+      const cost = STEP_BYTES * steps + INDEX_BYTES_PER_MS * Math.min(result.found?.ms ?? MAX_PAID_MS, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);

@@ -17,7 +17,15 @@ import { attempt } from '../../lib/attempt';
 import { getOrInsert } from '../../lib/multimap';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords, tokenOfCard } from './rows';
-import { type Find, type Hits, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
+import {
+  type Find,
+  type Hits,
+  type IndexResult,
+  type IndexTask,
+  NO_PROGRESS,
+  type Progress,
+  type SearchHit,
+} from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;

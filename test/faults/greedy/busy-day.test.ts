@@ -110,7 +110,7 @@ async function addPaging(scene: Scene): Promise<void> {
   scene.assign(MONITOR);
   scene.open(MONITOR, MONITOR, '', { code: 'monitor' });
   for (let at = 0; at < 30; at += 1)
-    await scene.post(MONITOR, alert({ key: `disk ${at}`, severity: 'critical' }, { room: 'alerts' }));
+    await scene.post(MONITOR, { ...alert({ key: `disk ${at}`, severity: 'critical' }), room: 'alerts' });
 }
 
 /** Each action is a list of requests and commands, which Ann's client sends one right after the other. */
@@ -121,11 +121,17 @@ const DAY: Readonly<Record<string, readonly (object | Command[])[]>> = {
     history('lobby'),
   ],
   'a thread, and then the inbox': [thread('threads'), queryOf('notifications'), ...INBOX_QUERIES],
-  'answering in the thread': [[reply('threads', 'thanks, @bob')], [{ type: 'react', room: 'threads', index: 2, emoji: '👍', on: true }]],
+  'answering in the thread': [
+    [reply('threads', 'thanks, @bob')],
+    [{ type: 'react', room: 'threads', index: 2, emoji: '👍', on: true }],
+  ],
   'a quiet room, and then a dead one': [history('quiet'), history('dead')],
   'skipping through rooms': ROOMS.slice(0, 10).flatMap((room) => [history(room), [{ type: 'read', room, index: 1 }]]),
   'scrolling back': times(5, (page) => history('lobby', 5000 - PAGE * page)),
-  'jumping to a date': [{ type: 'place', room: 'lobby', time: WALL_START_MS + 20_000, position: 0 }, history('lobby', 1500)],
+  'jumping to a date': [
+    { type: 'place', room: 'lobby', time: WALL_START_MS + 20_000, position: 0 },
+    history('lobby', 1500),
+  ],
   'typing a search': ['tul', 'tulip', 'news', 'deploy'].map((text) => searchRequest(text, { limit: 20 })),
   'posting a long text': [[say(`@bob ${'a line of a log file\n'.repeat(150)}`)], [say('and that is all')]],
   'the On call screen': [
