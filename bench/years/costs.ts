@@ -3,7 +3,7 @@ import type { Command } from '../../src/chat/api/commands';
 import { openFolderOf } from '../../src/cli/common/folders';
 import type { ServerConfig } from '../../src/config/schema';
 import { keyOfSeed, signerOfKey } from '../../src/lib/secret-keys';
-import { KEY_BYTES } from '../../src/lib/signer';
+import { KEY_BYTES, keyText, type Signer } from '../../src/lib/signer';
 import { loadStored } from '../../src/store/data-folder/load';
 import { progress } from '../../test/support/harness/command';
 import { ROOT } from '../against/build';
@@ -33,7 +33,7 @@ export async function compareCosts(settings: DataSettings): Promise<string> {
     const signer = signerOfKey(keyOfSeed(new Uint8Array(KEY_BYTES)));
     const server = new MeteredServer(config, storage, await loadStored(storage), indexFolderOf(cluster), signer);
     await server.pass(10_000);
-    const tables = await measure(server, await server.enter(signer, nickOf(0)));
+    const tables = await measure(server, signer);
     server.index.close();
     await storage.close();
     return [EXPLANATION, ...tables].join('\n\n');
@@ -42,15 +42,17 @@ export async function compareCosts(settings: DataSettings): Promise<string> {
   }
 }
 
-async function measure(server: MeteredServer, admin: number): Promise<readonly string[]> {
+async function measure(server: MeteredServer, signer: Signer): Promise<readonly string[]> {
   const { chat } = server;
+  const device = keyText(signer.key);
+  const admin = await server.enter(signer, nickOf(0));
   const reads = readsOf(chat.position);
   await prepare(server, admin, PAGING);
   await prepare(server, await server.enter(newSigner(), '', MONITOR), ALERTS);
   const repeated = (named: readonly Named<object>[]) =>
     named.map(([name, request]): Named<readonly object[]> => [name, new Array(TURNS).fill(request)]);
   const ask = (request: object) => server.ask(admin, request);
-  const own = Array.from(chat.personNumbered(1)?.rooms.keys() ?? [], (key) => chat.nameOf(key));
+  const own = Array.from(chat.people.get(chat.personOf(device))?.rooms.keys() ?? [], (key) => chat.nameOf(key));
   const rooms = own.filter((name) => name.startsWith('room-'));
   const memberOf = (name: string) => chat.nickOf(chat.roomNamed(name)?.members.at(-1) ?? '');
   const all = commands(rooms, memberOf, chat.limits);

@@ -21,7 +21,7 @@ export type Named<Value> = readonly [name: string, value: Value];
 
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 const groupOf = (at: number) => `team-${at}`;
-const teamOf = (at: number) => [nickOf(0), ...times(4, (member) => nickOf(1 + ((at + member) % 4)))].slice(0, 4);
+const teamOf = (at: number) => times(4, (member) => nickOf(1 + ((at + member) % 4)));
 const TIMING = { days: 7, start: new Date(Date.now() + DAY_MS).toISOString().slice(0, 16), timeZone: 'Europe/Berlin' };
 
 /** The admin's commands that add on-call schedules and a webhook to the generated chat. */
@@ -60,7 +60,7 @@ export function readsOf(position: number): readonly Named<object>[] {
 
 /** The value of each query argument, by its name. The lobby is the largest room. */
 const ARGUMENTS: Readonly<Record<string, unknown>> = {
-  ...{ room: LOBBY, rooms: [LOBBY], ids: times(200, (at) => at + 1), index: 1, group: groupOf(0), device: 'bench' },
+  ...{ room: LOBBY, rooms: [LOBBY], ids: times(200, (at) => at + 1), index: 1, group: groupOf(0), device: 'bench', urgent: true },
   ...{ nick: nickOf(1), nicks: teamOf(0), text: 'fill', mask: 'fill*', name: '', position: 0, since: 0, ...TIMING },
 };
 const SPECIAL_ARGUMENTS: Readonly<Record<string, object>> = {
@@ -134,9 +134,9 @@ export function commands(
 function fieldsOf(type: string, turn: number, room: string, member: string): Readonly<Record<string, unknown>> {
   const fresh = `${type}-${turn}`;
   const bot = { nick: `add-bot-${turn}` };
-  const card = { room: ALERT_ROOM, index: 1 + turn + TURNS * type.length, revision: 1e6, minutes: 60 };
+  const card = { room: ALERT_ROOM, index: 1 + turn + (type === 'resolve-alert' ? TURNS : 0), revision: 1e6, minutes: 60 };
   const monitor = { nick: MONITOR, minutes: 10 + turn, seconds: 60 + turn };
-  const lock = { room: LOBBY, name: `lock-${turn}`, claim: 1, leaseMs: 60_000, nick: undefined };
+  const lock = { room: LOBBY, name: `lock-${turn}`, claim: 'first', leaseMs: 60_000, nick: '' };
   const secret = idOfSecret(`upload-${turn}`);
   const special: Readonly<Record<string, object>> = {
     ...Object.fromEntries(
@@ -173,6 +173,7 @@ function fieldsOf(type: string, turn: number, room: string, member: string): Rea
     'cancel-override': { override: 1 },
     'set-schedule': { present: undefined },
     'revoke-join-link': { number: 1 + turn },
+    'acknowledge-page': { room: 1 },
     role: { role: 'member' },
     edit: { room: QUIET_ROOM, index: 1 + turn },
     upload: { secret, bytes: 1000, previewBytes: 0 },
@@ -186,7 +187,7 @@ function fieldsOf(type: string, turn: number, room: string, member: string): Rea
     ...{ who: member, nick: member, nicks: teamOf(turn), group: groupOf(1 + turn), fallback: groupOf(0), ...TIMING },
     ...{ name: fresh, text: `some words ${turn}`, kind: 'message', emoji: '👍', email: `${fresh}@example.org` },
     ...{ on: true, confirmed: true, renew: false, change: undefined, tags: undefined, code: hashOfCode(fresh) },
-    ...{ until: 0, ageMs: 1000 * DAY_MS, afterMinutes: 10, count: 1 + turn, uses: 5 },
+    ...{ until: 0, ageMs: 1000 * DAY_MS, afterMinutes: 10, count: turn % 5, uses: 5 },
     ...special[type],
   };
 }

@@ -32,7 +32,7 @@ const IDLE_TURNS = 2;
 /** This pause is long enough for an unused search thread to end. */
 const IDLE_MS = 31_000;
 /** An empty query budget is full again after this time. */
-const REFILL_MS = 150;
+const REFILL_MS = 500;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
 const STATUS_EVERY_MS = 250;

@@ -26,10 +26,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     queriesOfClient: 16,
     /**
      * One person's rate limit for queries, as a rate and a burst, in bytes of responses plus bytes read to produce them. Queries
-     * over the limit are delayed.
+     * over the limit are delayed. The burst covers the start of a client with unread messages in hundreds of rooms.
      */
     answerBytesPerSec: 16 * MIB,
-    answerBytesAtOnce: 2 * MIB,
+    answerBytesAtOnce: 8 * MIB,
     /**
      * The budget for all queries in one tick, in the same bytes as `answerBytesPerSec`. Using it up takes some tens of
      * milliseconds. Further queries wait for the next tick.

@@ -136,8 +136,11 @@ export class QueryQueue {
   }
 }
 
+/** The burst for checking commands is smaller than that for queries, because parsing runs without a pause and delays everybody. */
+const MAX_CHECK_BYTES_AT_ONCE = 2 * 1024 * 1024;
+
 /**
- * The budgets for checking commands (message-checks.ts). They equal those of queries, scaled up in proportion if the
+ * The budgets for checking commands (message-checks.ts). They follow those of queries, scaled up in proportion if the
  * operator has raised `postsPerSecond` above 100.
  */
 export function checkLimits(limits: ServerLimits): QueryLimits {
@@ -145,7 +148,7 @@ export function checkLimits(limits: ServerLimits): QueryLimits {
   return {
     queriesOfClient: limits.queriesOfClient,
     answerBytesPerSec: factor * limits.answerBytesPerSec,
-    answerBytesAtOnce: factor * limits.answerBytesAtOnce,
+    answerBytesAtOnce: factor * Math.min(limits.answerBytesAtOnce, MAX_CHECK_BYTES_AT_ONCE),
     answerBytesPerTick: factor * limits.answerBytesPerTick,
   };
 }

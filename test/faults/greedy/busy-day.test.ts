@@ -20,6 +20,8 @@ const GROUPS = ['database', 'network', 'website'];
 const PAGE = 50;
 /** Ann does something new this often, which is faster than anybody reads. */
 const ACTION_MS = 300;
+/** After a large read, the server lets other work run until its next tick. That pause is not a wait for Ann's budget. */
+const TICK_MS = 10;
 
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 const reply = (room: string, text: string): Command => ({ type: 'say', kind: 'message', room, text, target: 1 });
@@ -37,10 +39,10 @@ class Scene extends ServerHarness {
   ]);
   private requests = 0;
 
-  constructor() {
+  constructor(otherLimits = {}) {
     const { postsPerSecond, postBurst } = LIMITS.server;
     // Small segments put the older part of the history into files.
-    const limits = { postsPerSecond, postBurst, snapshotBytes: 256 * 1024 };
+    const limits = { postsPerSecond, postBurst, snapshotBytes: 256 * 1024, ...otherLimits };
     super(limits, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
     this.enter(ANN, ANN, 'ann');
     this.enter(BOB, BOB, 'bob');
@@ -151,7 +153,7 @@ test('a busy but honest person never waits for a budget in an old chat', async (
     for (const [action, steps] of Object.entries(DAY)) {
       let ms = 0;
       for (const step of steps) ms += await (Array.isArray(step) ? scene.post(ANN, ...step) : scene.ask(step));
-      if (ms > 0) waits.push(`${action}: ${ms} ms`);
+      if (ms > TICK_MS) waits.push(`${action}: ${ms} ms`);
       scene.pass(ACTION_MS);
     }
   }
@@ -162,7 +164,7 @@ test.each([
   ['waits for the search thread', { waitMs: 240, ms: 1 }, false],
   ['keeps the search thread busy', { waitMs: 240, ms: 240 }, true],
 ])('a search that %s is charged only for its own work', async (_, { waitMs, ms }, isNextDelayed) => {
-  const scene = new Scene();
+  const scene = new Scene({ answerBytesAtOnce: 1024 * 1024 });
   const run = scene.index.run.bind(scene.index);
   jest.spyOn(scene.index, 'run').mockImplementation((task) => {
     const result = run(task);

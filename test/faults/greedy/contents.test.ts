@@ -8,7 +8,7 @@ import { KeywordIndex } from '../../../src/chat/values/keywords';
 import { findMentions, isWordEnd, isWordStart, proseOf } from '../../../src/chat/values/mentions';
 import { fold } from '../../../src/chat/values/names';
 import { TypingUpdates } from '../../../src/server/clients/typing-updates';
-import { MATCHING_COST } from '../../../src/server/state/query-queue';
+import { checkLimits, MATCHING_COST } from '../../../src/server/state/query-queue';
 import { normalizeWidth } from '../../../src/terminal/state/cells';
 import { runOf, WORST_PIECES, worstKeyword } from '../../support/greedy/contents';
 import { keyFor } from '../../support/people';
@@ -95,7 +95,7 @@ describe('a server with the default rates', () => {
   const ANN = 2;
   const text = runOf('1', 8000);
   /** How many copies of the long `text` a server parses before the sender's budget is used up. The last copy may overdraw the budget. */
-  const AFFORDED = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));
+  const AFFORDED = Math.ceil(checkLimits(LIMITS.server).answerBytesAtOnce / (MATCHING_COST * text.length));
 
   function setUp() {
     const server = new ServerHarness(LIMITS.server);
