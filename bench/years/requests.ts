@@ -60,7 +60,15 @@ export function readsOf(position: number): readonly Named<object>[] {
 
 /** The value of each query argument, by its name. The lobby is the largest room. */
 const ARGUMENTS: Readonly<Record<string, unknown>> = {
-  ...{ room: LOBBY, rooms: [LOBBY], ids: times(200, (at) => at + 1), index: 1, group: groupOf(0), device: 'bench', urgent: true },
+  ...{
+    room: LOBBY,
+    rooms: [LOBBY],
+    ids: times(200, (at) => at + 1),
+    index: 1,
+    group: groupOf(0),
+    device: 'bench',
+    urgent: true,
+  },
   ...{ nick: nickOf(1), nicks: teamOf(0), text: 'fill', mask: 'fill*', name: '', position: 0, since: 0, ...TIMING },
 };
 const SPECIAL_ARGUMENTS: Readonly<Record<string, object>> = {
@@ -91,7 +99,7 @@ export function queries(): readonly Named<object>[] {
 /** Commands that remove what others need are sent last, in this order. */
 const LAST = [
   ...['cancel-override', 'remove-schedule', 'remove-group', 'remove-bot', 'kick', 'delete', 'retain', 'rename-room'],
-  ...['leave', 'remove-keeping-links', 'remove-person', 'erase-person', 'delete-room'],
+  ...['leave', 'mute', 'nick', 'remove-keeping-links', 'remove-person', 'erase-person', 'delete-room'],
 ];
 /** These commands end the sender's session. */
 const LEFT_OUT = ['close', 'depart'];
@@ -134,7 +142,12 @@ export function commands(
 function fieldsOf(type: string, turn: number, room: string, member: string): Readonly<Record<string, unknown>> {
   const fresh = `${type}-${turn}`;
   const bot = { nick: `add-bot-${turn}` };
-  const card = { room: ALERT_ROOM, index: 1 + turn + (type === 'resolve-alert' ? TURNS : 0), revision: 1e6, minutes: 60 };
+  const card = {
+    room: ALERT_ROOM,
+    index: 1 + turn + (type === 'resolve-alert' ? TURNS : 0),
+    revision: 1e6,
+    minutes: 60,
+  };
   const monitor = { nick: MONITOR, minutes: 10 + turn, seconds: 60 + turn };
   const lock = { room: LOBBY, name: `lock-${turn}`, claim: 'first', leaseMs: 60_000, nick: '' };
   const secret = idOfSecret(`upload-${turn}`);
@@ -174,6 +187,7 @@ function fieldsOf(type: string, turn: number, room: string, member: string): Rea
     'set-schedule': { present: undefined },
     'revoke-join-link': { number: 1 + turn },
     'acknowledge-page': { room: 1 },
+    'make-guest': { who: `invite-guest-${turn}` },
     role: { role: 'member' },
     edit: { room: QUIET_ROOM, index: 1 + turn },
     upload: { secret, bytes: 1000, previewBytes: 0 },

@@ -4,7 +4,7 @@
  */
 
 import { invariant } from '../../lib/assert';
-import { measureSteps } from '../../lib/steps';
+import { countScan, measureSteps } from '../../lib/steps';
 import type { PersonKey } from '../values/ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from '../values/names';
 import type { WhichRoom } from '../values/room-address';
@@ -119,6 +119,13 @@ export class ChatState extends PeopleState {
   /** The keys of all rooms that are not conversations. */
   get namedRooms(): ReadonlySet<string> {
     return this.roomTable.keys('kind', 'named');
+  }
+
+  /** All rooms without the conversations, oldest first. A query is charged the flat price of a scan for each (lib/steps.ts). */
+  scanNamedRooms(): readonly Room[] {
+    const [rooms] = measureSteps(() => this.roomTable.find('kind', 'named'));
+    countScan(rooms.length);
+    return rooms;
   }
 
   /** The rooms with an event after this position, unordered. Scans all rooms only at first, and when the position goes back. */

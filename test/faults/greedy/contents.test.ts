@@ -136,11 +136,12 @@ describe('a server with the default rates', () => {
   test('rate-limits refused queries with long names, and typing indicators', () => {
     const { server } = setUp();
     const typing = jest.spyOn(TypingUpdates.prototype, 'onClient');
-    for (let id = 1; id <= 12; id += 1) {
+    const afforded = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));
+    for (let id = 1; id <= afforded + 5; id += 1) {
       server.request(MAL, { type: 'query', id, what: 'whois', args: { nick: text } });
       server.request(MAL, { type: 'typing', room: 'lobby', on: true });
     }
-    expect(server.toldTo(MAL, 'error').length).toBeLessThanOrEqual(AFFORDED);
-    expect(typing.mock.calls.length).toBeLessThanOrEqual(AFFORDED);
+    expect(server.toldTo(MAL, 'error').length).toBeLessThanOrEqual(afforded);
+    expect(typing.mock.calls.length).toBeLessThanOrEqual(afforded);
   });
 });

@@ -204,7 +204,7 @@ const isArchived = ({ options }: Room) => options.includes('archived');
 const archived = query('archived', {
   summary: 'the archived rooms that you may read',
   ...ROOM_LIST,
-  answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
+  answer: (context) => roomRows(context, context.state.scanNamedRooms().filter(isArchived)),
   format: (rows) => listed('archived rooms', rows, formatRoom),
 });
 
@@ -217,7 +217,7 @@ function roomsNamedAt(state: ChatState, name: string, position: number | undefin
   const holders = holder ? [holder] : [];
   if (position === undefined) return holders;
   const wanted = fold(name.slice(0, MAX_NAME_UNITS));
-  for (const room of state.roomsByKey.values()) {
+  for (const room of state.scanNamedRooms()) {
     const former = room.formerNames.find(({ until }) => position <= until);
     if (room !== holder && former && room.since < position && fold(former.name) === wanted)
       return holder && holder.since < position ? [holder, room] : [room];
@@ -232,7 +232,7 @@ const rooms = query('rooms', {
   answer: (context, { room: name = '', position }) => {
     const { state } = context;
     if (name !== '') return roomRows(context, roomsNamedAt(state, name, position));
-    const active = [...state.roomsByKey.values()].filter((room) => !isArchived(room));
+    const active = state.scanNamedRooms().filter((room) => !isArchived(room));
     return roomRows(context, active);
   },
   format: (rows, { room: name = '' }) => {

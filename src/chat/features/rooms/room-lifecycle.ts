@@ -79,7 +79,8 @@ const similar = query('similar', {
       .filter((one) => one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN)
       .filter(({ key, nick }) => isLike(requested, fold(nick)) && mayList(state, actor, key))
       .map(({ nick }) => `@${nick}`);
-    const rooms = [...state.roomsByKey.values()]
+    const rooms = state
+      .scanNamedRooms()
       .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, actor, room.key))
       .map((room) => room.name);
     const isSame = (one: string) => Number(fold(one) === `@${requested}`);
