@@ -51,6 +51,7 @@ const CONNECT =
   'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
 const BACKUP = "a backup's folder, or the recovery file of its bucket";
 const AT = 'use the newest restore point up to this time, such as 2027-01-31T08:00Z';
+const TAKE_OVER = 'restore even if the chat that writes this backup is still running';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const LAST_DAY = "a guest's last day, as YYYY-MM-DD";
 const URL =
@@ -291,6 +292,13 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'the public key of its first admin (default without --url: yours, as synod identity prints it)',
     )
     .option('--identity <file>', IDENTITY)
+    .option('--backup <place>', 'back up to a folder, or to s3://BUCKET/PREFIX with the AWS_… variables')
+    .option('--mail <server>', 'send e-mail through smtp://USER@HOST:587, with SYNOD_MAIL_PASSWORD')
+    .option('--mail-from <address>', 'with --mail: the sender')
+    .option('--ntfy <address>', 'page through this ntfy server, with SYNOD_NTFY_TOKEN if it needs one')
+    .option('--pushover [address]', 'page through Pushover, with SYNOD_PUSHOVER_TOKEN')
+    .option('--pager-webhook <address>', 'page through this webhook, signed with SYNOD_PAGER_WEBHOOK_SECRET')
+    .addOption(new Option('--watchdog <address>', 'request this monitor every minute').env('SYNOD_WATCHDOG_URL'))
     .action(async (flags) => printLine(await (await import('./install/init')).init(flags)));
   clusterCommand(program, 'deploy', 'install or update the hosts over ssh, and restart them in turn')
     .argument('[hosts...]', 'only these hosts (default: all). USER@HOST logs in as that user from now on, with sudo')
@@ -306,6 +314,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--at <time>', `with --restore: ${AT}`, moment)
     .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
+    .option('--take-over', `with --restore: ${TAKE_OVER}`)
     .action(async (hosts, flags) => (await import('./install/deploy')).deploy(hosts, flags));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
     .option('--gateway-user <name>', 'for synod.service: with several servers, run the gateway as this system user')
@@ -479,9 +488,16 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
         'for',
       ),
     )
+    .addOption(
+      new Option('--public', 'replace a damaged public.json, from the key files').conflicts([
+        'for',
+        'remove',
+        'addresses',
+      ]),
+    )
     .action(async (flags) => printLine(await (await import('./maintain/keygen')).keygen(flags)));
   clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
-    .option('--repair', 'with a single server: save what can be saved, and report what is lost')
+    .option('--repair', 'repair from the other copies on this host; with a single server, save what can be saved')
     .option('--from <backup>', 'with --repair: replace damaged data from this backup')
     .option('--at <time>', `with --from: ${AT}`, moment)
     .option('--accept-loss', 'with --repair: discard damaged messages, although a backup may have them')
@@ -497,7 +513,10 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
 
 function dataCommands(program: Command): void {
   clusterCommand(program, 'backup', 'update the continuous backup now, or make a full backup in a folder')
-    .argument('[folder]', 'an empty folder, or an earlier full backup; with --check, any backup or a recovery file')
+    .argument(
+      '[folder]',
+      'an empty folder, or an earlier full backup; with --check or --list, any backup or a recovery file',
+    )
     .addOption(
       new Option('--check', 'restore the backup into a temporary folder, and verify it').conflicts([
         'withoutMajority',
@@ -505,6 +524,7 @@ function dataCommands(program: Command): void {
         'before',
       ]),
     )
+    .addOption(new Option('--list', 'show the restore points').conflicts(['check', 'withoutMajority', 'id', 'before']))
     .addOption(new Option('--scheduled').hideHelp())
     .addOption(new Option('--log <format>').choices(LOG_FORMATS).hideHelp())
     .option('--without-majority', 'if a majority is gone for good: copy what the remaining servers have')
@@ -513,9 +533,12 @@ function dataCommands(program: Command): void {
         .argParser(wholeNumber(1, 65_535))
         .conflicts('withoutMajority'),
     )
+    .option('--accept-loss', 'leave out damaged messages, although a server that does not answer may have them')
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .action(async (folder, flags) => {
       if (flags.log) setLogFormat(flags.log);
+      if (flags.list) return printLine(await (await import('./data/list-backup')).listBackup(folder, flags));
+      if (flags.check && flags.scheduled) return (await import('./data/scheduled-test')).runScheduledTest(flags);
       if (flags.check) return printLine(await (await import('./data/check-backup')).checkBackup(folder, flags));
       if (folder !== undefined) return printLine(await (await import('./data/backup')).backup(folder, flags));
       await (await import('./data/continuous-backup')).continueBackup(flags);
@@ -529,7 +552,18 @@ function dataCommands(program: Command): void {
       'continue the fencing numbers of locks above this; give the same on all hosts',
       wholeNumber(0, 1e15),
     )
-    .action(async (folder, flags) => printLine(await (await import('./data/backup')).restore(folder, flags)));
+    .option('--take-over', TAKE_OVER)
+    .addOption(
+      new Option('--rehearse', 'create a copy that sends nothing, in the new folder that --config names').conflicts([
+        'takeOver',
+        'id',
+        'fenceAbove',
+      ]),
+    )
+    .action(async (folder, flags) => {
+      if (flags.rehearse) return printLine(await (await import('./install/rehearsal')).rehearse(folder, flags));
+      printLine(await (await import('./data/backup')).restore(folder, flags));
+    });
   program
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')

@@ -99,7 +99,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     'protocol/wire': ['limits'],
     paxos: ['options'],
-    chat: ['values/limits', 'values/access-rules', 'values/mail', 'values/pager-services'],
+    chat: ['values/limits', 'values/access-rules', 'values/mail', 'values/pager-services', 'values/rehearsal'],
     'protocol/transport': 'types',
   },
   'config/keys': {
@@ -343,7 +343,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'client-zip': ['cli/maintain/people.ts', 'web/dialogs/export.tsx'],
   yauzl: ['tools/import/read/archive.ts'],
   zod: ['config/', 'tools/', 'cli/hosts/recovery.ts'],
-  '@aws-sdk/client-s3': ['tools/backup/bucket.ts'],
+  '@aws-sdk/client-s3': ['tools/backup/bucket.ts', 'tools/backup/bucket-listing.ts'],
   'age-encryption': ['tools/backup/bucket.ts'],
   'neo-blessed': ['terminal/'],
   'string-width': ['terminal/'],

@@ -18,16 +18,17 @@ import { type Backup, withBackup } from '../../tools/backup/folder';
 import { copyCluster } from '../../tools/backup/from-cluster';
 import { copyStopped } from '../../tools/backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../tools/backup/restore';
-import { type RestorePointFlags, readOptionsOf, withSource } from '../common/backup-source';
-import { type ConfigFlags, configOf, idsOf, saveConfig, tell } from '../common/context';
+import { readOptionsOf, withSource } from '../common/backup-source';
+import { type ConfigFlags, configOf, idsOf, print, refuseRehearsal, saveConfig, tell } from '../common/context';
 import { usageError } from '../common/errors';
 import { identityOf, openFolderOf, refuseOldData } from '../common/folders';
+import { findCopiesFor } from '../common/other-copies';
 import { showProgress } from '../common/progress';
 import { hostsIn, keyFilesOf } from '../hosts/host-folders';
-import { recoverSetup } from '../hosts/recovery';
 import { removeStandbyFiles } from '../hosts/standby-file';
 import { isOnThisHost } from '../maintain/verify';
 import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
+import { type TakeOverFlags, watchForLife, withSetup } from './living-chat';
 
 /**
  * A restore warns if the last fencing token (the increasing number issued with each lock) is this far ahead of the clock.
@@ -36,6 +37,7 @@ import { isOnDataDisk, recordBackup, withServers } from './backup-reports';
 const CLOCK_SLACK_MS = 60_000;
 
 export interface BackupFlags extends ConfigFlags {
+  readonly acceptLoss?: boolean;
   readonly withoutMajority?: boolean;
   readonly id?: number;
   readonly before?: number;
@@ -44,10 +46,11 @@ export interface BackupFlags extends ConfigFlags {
 /** Makes a full backup in `folder`. @returns the summary to print */
 export async function backup(folder: string, flags: BackupFlags): Promise<string> {
   const config = configOf(flags);
+  refuseRehearsal(config, 'backup');
   await refuseOldData(config);
   if (isBucket(folder))
     throw usageError(`${folder}: not a folder; to use a bucket, set backup.to in ${config.file} and run synod backup`);
-  if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
+  if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags);
   if (flags.before !== undefined) {
     throw usageError('--before needs the data folder of a stopped server; name that server with --id');
   }
@@ -55,9 +58,9 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const { withoutMajority = false } = flags;
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
     const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
-    const copy = (into: Backup) => copyCluster(into, options);
+    const copy = (into: Backup) => copyCluster(into, options, findCopiesFor(config, into, flags.acceptLoss));
     const { snapshot, server, fetchedBytes, lost } = await withBackup(folder, 'write', copy, showProgress);
-    if (lost) tell(`no server has an intact copy of these data, so the backup has only placeholders: ${lost}`);
+    if (lost) warnOfLoss(lost);
     const report = { subject: FULL_BACKUP, isOnDataDisk: isOnDataDisk(config, folder) };
     if (withoutMajority)
       tell(`the backup has only what server ${server} knows; it may lack newer messages that other servers stored`);
@@ -66,7 +69,8 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
   });
 }
 
-async function backupStopped(folder: string, config: ClusterConfig, id: number, before?: number): Promise<string> {
+async function backupStopped(folder: string, config: ClusterConfig, id: number, flags: BackupFlags): Promise<string> {
+  const { before, acceptLoss } = flags;
   const server = config.servers.find((one) => one.id === id);
   if (!server) throw noServer(config, `has the id ${id}`);
   const { dataDir } = server;
@@ -74,8 +78,10 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
   try {
     const { log, damage } = await loadLog(storage);
     if (damage !== undefined) tell(`${dataDir}: the journal is damaged; the backup ends where the damage begins`);
-    const copy = (into: Backup) => copyStopped(into, { id, dataDir, storage, log }, before);
-    const snapshot = await withBackup(folder, 'write', copy, showProgress);
+    const copy = (into: Backup) =>
+      copyStopped(into, { id, dataDir, storage, log }, findCopiesFor(config, into, acceptLoss), before);
+    const { snapshot, lost } = await withBackup(folder, 'write', copy, showProgress);
+    if (lost) warnOfLoss(lost);
     if (config.servers.length > 1 && snapshot.round !== before) {
       tell(`the backup has only what server ${id} knows; another server may have later rounds`);
     }
@@ -83,6 +89,11 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
   } finally {
     await storage.close();
   }
+}
+
+function warnOfLoss(lost: string): void {
+  const advice = 'If another backup has them, run synod verify --repair --from BACKUP, and back up again';
+  tell(`no intact copy of these data was found, so the backup has only placeholders: ${lost}. ${advice}`);
 }
 
 function summaryOf(folder: string, snapshot: Snapshot, copied: string): string {
@@ -94,16 +105,22 @@ function noServer(config: ClusterConfig, what: string): ExitError {
   return usageError(`${config.file}: no server ${what}; name one of ${idsOf(config)} with --id`);
 }
 
-interface RestoreFlags extends ConfigFlags, RestorePointFlags {
+interface RestoreFlags extends ConfigFlags, TakeOverFlags {
   readonly id?: number;
   readonly fenceAbove?: number;
 }
 
-/** Fills the data folders of this host's servers from a backup. @returns the summary and the advice to print */
-export async function restore(source: string, flags: RestoreFlags): Promise<string> {
-  const isNew = await recoverSetup(source, flags);
+/** Fills the data folders of this host's servers from a backup. @returns the advice to print */
+export function restore(source: string, flags: RestoreFlags): Promise<string> {
+  return withSetup(source, flags, (isNew) => restoreHere(source, flags, isNew));
+}
+
+/** @param isNew whether the configuration has just been recovered from the backup */
+async function restoreHere(source: string, flags: RestoreFlags, isNew: boolean): Promise<string> {
   const config = configOf(flags);
   if (isNew && hostsIn(config).length > 1) {
+    const refuseLivingChat = await watchForLife(source, config, flags);
+    await refuseLivingChat();
     const deploy = `synod deploy --restore ${shellWord(source)} --config ${shellWord(config.file)}`;
     throw new ExitError(
       EXIT.failure,
@@ -115,15 +132,19 @@ export async function restore(source: string, flags: RestoreFlags): Promise<stri
   const folders = here.map((server) => ({ dataDir: server.dataDir, identity: identityOf(config, server) }));
   await refuseUsedFolders(folders);
   refuseUnrestorable(config);
-  removeStandbyFiles(config);
+  const refuseLivingChat = await watchForLife(source, config, flags);
+  const beforeWriting = async (verified: Snapshot) => {
+    print(`${source}: ${contentOf(verified)}`);
+    await refuseLivingChat(here.length < config.servers.length ? verified.chat.logId : undefined);
+    removeStandbyFiles(config);
+  };
   const snapshot = await withSource(source, readOptionsOf(flags), (from) =>
-    restoreBackup(from, folders, flags.fenceAbove),
+    restoreBackup(from, folders, flags.fenceAbove, beforeWriting),
   );
   const { time, lastNumber, logId } = snapshot.chat;
-  const messages = [
-    `${source}: ${contentOf(snapshot)}`,
-    ...here.map(({ id, dataDir }) => `server ${id}: restored into ${dataDir}, from backup ${originOf(logId)}`),
-  ];
+  const messages = here.map(
+    ({ id, dataDir }) => `server ${id}: restored into ${dataDir}, from backup ${originOf(logId)}`,
+  );
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
   const undone = [
     `all that happened after ${new Date(time).toISOString()} is undone:`,

@@ -280,6 +280,7 @@ const QUERIES = `
   additions          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   invitation-effect  .P.     .P.    .P.      ...      ...   .P.  ...   ...    ...      ...    ...     ...
   health             yes      .      .        .        .     .    .     .      .        .      .       .
+  backups            yes      .      .        .        .     .    .     .      .        .      .       .
   permissions        yes      .      .        .        .     .    .     .      .        .      .       .
   recovery-effect    yes      .      .        .        .     .    .     .      .        .      .       .
   waiting-accounts   yes      .      .        .        .     .    .     .      .        .      .       .
@@ -777,7 +778,7 @@ describe('for commands,', () => {
           const { number, members: people } = groupNamed(state, 'day') as UserGroup;
           const holder = people[0] as number;
           const overrides = [{ id: 1, person: holder, by: holder, from: 1, to: 2 }];
-          const rest = { since: 0, notified: [], skipped: [], dueAt: 1 };
+          const rest = { since: 0, pastHandovers: [], pastOverrides: [], notified: [], skipped: [], dueAt: 1 };
           state.table(Schedules).put({ group: number, people, holder, overrides, ...plan, ...rest });
         }
         const webhook = state.personNamed('webhook')?.key ?? '';
@@ -1101,6 +1102,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'join-links':
     case 'removal-effect':
     case 'health':
+    case 'backups':
     case 'notification-channels':
     case 'pagers':
     case 'channel-problems':
