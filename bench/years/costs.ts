@@ -80,7 +80,8 @@ async function tableOf<Request>(
   for (const [name, requests] of named) {
     progress(`measuring the ${kind} ${name}`);
     const all: Cost[] = [];
-    for (const request of requests) all.push(await send(request));
+    const fail = ({ message }: Error) => Promise.reject(new Error(`the ${kind} ${name}: ${message}`));
+    for (const request of requests) all.push(await send(request).catch(fail));
     const accepted = all.filter(({ refusal }) => !refusal);
     const costs = accepted.length > 0 ? accepted : all;
     const first = costs[0] as Cost;

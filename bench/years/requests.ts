@@ -21,7 +21,7 @@ export type Named<Value> = readonly [name: string, value: Value];
 
 const times = <Item>(length: number, make: (at: number) => Item) => Array.from({ length }, (_, at) => make(at));
 const groupOf = (at: number) => `team-${at}`;
-const teamOf = (at: number) => times(4, (member) => nickOf(1 + ((at + member) % 4)));
+const teamOf = (at: number) => [nickOf(0), ...times(3, (member) => nickOf(1 + ((at + member) % 4)))];
 const TIMING = { days: 7, start: new Date(Date.now() + DAY_MS).toISOString().slice(0, 16), timeZone: 'Europe/Berlin' };
 
 /** The admin's commands that add on-call schedules and a webhook to the generated chat. */
@@ -99,7 +99,7 @@ export function queries(): readonly Named<object>[] {
 /** Commands that remove what others need are sent last, in this order. */
 const LAST = [
   ...['cancel-override', 'remove-schedule', 'remove-group', 'remove-bot', 'kick', 'delete', 'retain', 'rename-room'],
-  ...['leave', 'mute', 'nick', 'remove-keeping-links', 'remove-person', 'erase-person', 'delete-room'],
+  ...['leave', 'remove-keeping-links', 'remove-person', 'erase-person', 'delete-room'],
 ];
 /** These commands end the sender's session. */
 const LEFT_OUT = ['close', 'depart'];
@@ -144,7 +144,7 @@ function fieldsOf(type: string, turn: number, room: string, member: string): Rea
   const bot = { nick: `add-bot-${turn}` };
   const card = {
     room: ALERT_ROOM,
-    index: 1 + turn + (type === 'resolve-alert' ? TURNS : 0),
+    index: 1 + turn + TURNS * type.length,
     revision: 1e6,
     minutes: 60,
   };
@@ -187,7 +187,6 @@ function fieldsOf(type: string, turn: number, room: string, member: string): Rea
     'set-schedule': { present: undefined },
     'revoke-join-link': { number: 1 + turn },
     'acknowledge-page': { room: 1 },
-    'make-guest': { who: `invite-guest-${turn}` },
     role: { role: 'member' },
     edit: { room: QUIET_ROOM, index: 1 + turn },
     upload: { secret, bytes: 1000, previewBytes: 0 },
