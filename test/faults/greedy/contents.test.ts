@@ -8,7 +8,7 @@ import { KeywordIndex } from '../../../src/chat/values/keywords';
 import { findMentions, isWordEnd, isWordStart, proseOf } from '../../../src/chat/values/mentions';
 import { fold } from '../../../src/chat/values/names';
 import { TypingUpdates } from '../../../src/server/clients/typing-updates';
-import { MATCHING_COST } from '../../../src/server/state/query-queue';
+import { checkLimits, MATCHING_COST } from '../../../src/server/state/query-queue';
 import { normalizeWidth } from '../../../src/terminal/state/cells';
 import { runOf, WORST_PIECES, worstKeyword } from '../../support/greedy/contents';
 import { keyFor } from '../../support/people';
@@ -95,7 +95,7 @@ describe('a server with the default rates', () => {
   const ANN = 2;
   const text = runOf('1', 8000);
   /** How many copies of the long `text` a server parses before the sender's budget is used up. The last copy may overdraw the budget. */
-  const AFFORDED = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));
+  const AFFORDED = Math.ceil(checkLimits(LIMITS.server).answerBytesAtOnce / (MATCHING_COST * text.length));
 
   function setUp() {
     const server = new ServerHarness(LIMITS.server);
@@ -136,11 +136,12 @@ describe('a server with the default rates', () => {
   test('rate-limits refused queries with long names, and typing indicators', () => {
     const { server } = setUp();
     const typing = jest.spyOn(TypingUpdates.prototype, 'onClient');
-    for (let id = 1; id <= 12; id += 1) {
+    const afforded = Math.ceil(LIMITS.server.answerBytesAtOnce / (MATCHING_COST * text.length));
+    for (let id = 1; id <= afforded + 5; id += 1) {
       server.request(MAL, { type: 'query', id, what: 'whois', args: { nick: text } });
       server.request(MAL, { type: 'typing', room: 'lobby', on: true });
     }
-    expect(server.toldTo(MAL, 'error').length).toBeLessThanOrEqual(AFFORDED);
-    expect(typing.mock.calls.length).toBeLessThanOrEqual(AFFORDED);
+    expect(server.toldTo(MAL, 'error').length).toBeLessThanOrEqual(afforded);
+    expect(typing.mock.calls.length).toBeLessThanOrEqual(afforded);
   });
 });
