@@ -41,7 +41,10 @@ test('a file that was changed after the build is compiled, even if its length is
 });
 
 test.each([
-  ['has a changed byte', (cache: Buffer) => cache.map((byte, index) => (index === cache.length >> 1 ? byte ^ 1 : byte))],
+  [
+    'has a changed byte',
+    (cache: Buffer) => cache.map((byte, index) => (index === cache.length >> 1 ? byte ^ 1 : byte)),
+  ],
   ['is empty', () => Buffer.alloc(0)],
 ])('a cache that %s is ignored', (_, damage) => {
   writeFileSync(at('word.js.cache'), damage(readFileSync(at('word.js.cache'))));
