@@ -45,10 +45,10 @@ test('the alerts of a storm are not read, except for the owned ones that fit int
   for (const from of [500, 1000]) storm(from);
   expect(stepsOfList(world)).toBe(unowned);
 
-  world.does(BOB, { type: 'acknowledge', room: 'lobby', index: 1 });
+  world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 1, revision: world.state.position });
   const owned = stepsOfList(world);
   storm(1500);
-  world.does(BOB, { type: 'acknowledge', room: 'lobby', index: 1 });
+  world.does(BOB, { type: 'acknowledge-alerts', room: 'lobby', index: 1, revision: world.state.position });
   expect(stepsOfList(world)).toBe(owned);
   const [list] = runQuery(world.state, keyFor(GATEWAY), 'standby-list', { known: '' }) ?? [];
   expect(list?.webhooks[0]?.owned).toHaveLength(1000);
