@@ -14,6 +14,8 @@ const { Script } = require('node:vm');
 const { crc32 } = require('node:zlib');
 
 const CHECKSUM_BYTES = 4;
+/** A release is copied to other hosts, and V8 notices neither another kind of processor nor Node's patches to V8. */
+const RUNTIME = [process.version, process.versions.v8, process.platform, process.arch].join(' ');
 
 module.exports = { cacheFileOf, replaceCompiler, seal, useCodeCache };
 
@@ -51,7 +53,7 @@ function seal(source, code) {
 }
 
 function checksumOf(source, code) {
-  return Buffer.from(Uint32Array.of(crc32(code, crc32(source))).buffer);
+  return Buffer.from(Uint32Array.of(crc32(code, crc32(RUNTIME + source))).buffer);
 }
 
 function readCache(source, filename) {

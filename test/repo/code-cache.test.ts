@@ -55,6 +55,11 @@ test('a cache that V8 rejects, as it does with other flags or in another version
   expect(run('--no-opt')).toBe('first compiled');
 });
 
+test('a cache that was built for another kind of processor is ignored', () => {
+  writeFileSync(at('other.js'), "Object.defineProperty(process, 'arch', { value: 'other' });");
+  expect(run('--require', at('other.js'))).toBe('first compiled');
+});
+
 test('a missing cache is not written at run time', () => {
   rmSync(at('word.js.cache'));
   expect(run()).toBe('first compiled');

@@ -103,7 +103,8 @@ export function rewind(schedule: Schedule, time: number, isAvailable: Availabili
   const open = schedule.pastOverrides.filter(
     (one) => !hasEnded(one) && !(one.isImmediate && one.from > time + TOLERANCE_MS),
   );
-  const overrides = [...schedule.overrides, ...open].sort((a, b) => a.id - b.id).slice(0, MAX_OVERRIDES);
+  const revived = open.slice(0, MAX_OVERRIDES - schedule.overrides.length);
+  const overrides = [...schedule.overrides, ...revived].sort((a, b) => a.id - b.id);
   // An immediate override was meant to apply at once, so it goes on unless that would lengthen it by more than a day.
   const goesOn = ({ from, isImmediate }: Override) =>
     time < from && from <= Math.min(schedule.since, time + (isImmediate ? DAY_MS : TOLERANCE_MS));
