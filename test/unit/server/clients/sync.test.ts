@@ -27,8 +27,8 @@ const codec = createClientCodec('test');
 class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
 
-  constructor() {
-    super({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
+  constructor(limits = {}) {
+    super(limits, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
     for (const [at, nick] of ['ann', 'bob', 'cat'].entries()) this.enter(at + 1, at + 1, nick);
     this.pass(1000);
   }
@@ -243,7 +243,8 @@ test('a client with the maximum number of subscriptions gets all their results w
 });
 
 test("updates to one person's many subscriptions are throttled by that person's query budget", () => {
-  const scene = new Scene();
+  // These updates cost several times this burst.
+  const scene = new Scene({ answerBytesAtOnce: 2 * 1024 * 1024 });
   for (const who of openSessions(scene, 3)) {
     subscribeAll(scene, who, (at) => queryOf('pins', { room: `${at}`.padEnd(120, 'x') }));
     scene.pass(2000);
