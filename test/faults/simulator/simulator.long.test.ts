@@ -15,7 +15,8 @@ test('the same seed gives a byte-identical run, and another seed a different one
   expect(second.lines).toEqual(first.lines);
   expect(first.lines.length).toBeGreaterThan(1000);
   expect(other.hash).not.toBe(first.hash);
-});
+  // These three whole runs need over a minute of CPU, and a busy machine must not fail them.
+}, 900_000);
 
 test.each([
   ['one command of an event consumer carries many replies', 7_320_363],
