@@ -20,7 +20,8 @@ process.once('exit', () => {
 
 replaceCompiler(path.dirname(realpathSync(process.argv[1])), (source, filename) => {
   if (source.length <= MAX_EAGER_BYTES) setFlagsFromString('--no-lazy');
-  const script = new Script(source, { filename });
+  // Stack traces show the name that is saved with the code, and the program will not run from this folder.
+  const script = new Script(source, { filename: `dist/program/${path.basename(filename)}` });
   // Restore the default, because V8 accepts a cache only under the flags with which it was saved.
   setFlagsFromString('--lazy');
   compiled.push({ source, filename, script });

@@ -76,7 +76,7 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
      * When the sending gateway's server has failed with its host, the gateway has this many milliseconds to move to another
      * server. It exceeds `deadAfterMs`, for which a balancer may go on assigning clients to the failed one.
      */
-    senderMoveMs: Math.max(1000, 1.2 * deadAfterMs),
+    senderMoveMs: Math.max(1000, 1.4 * deadAfterMs),
     /** How long there may be no majority before clients are told, milliseconds. */
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),
     /** A server that is more rounds than this behind the cluster takes no clients. */

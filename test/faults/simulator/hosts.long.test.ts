@@ -220,12 +220,12 @@ describe('the gateway that sends notifications', () => {
   const CASES = [1, 2, 3].flatMap((seed) => (['leader', 'follower'] as const).map((role) => ({ role, seed })));
 
   test.each(CASES)(
-    "is replaced within 1.7 s when its host, the $role's, is killed (seed $seed)",
+    "is replaced within 1.9 s when its host, the $role's, is killed (seed $seed)",
     async ({ role, seed }) => {
       const { processes, page } = await sending(role, seed);
       for (const process of processes) process?.kill();
       const { afterMs } = await page();
-      expect(afterMs).toBeLessThan(1700);
+      expect(afterMs).toBeLessThan(1900);
     },
   );
 
