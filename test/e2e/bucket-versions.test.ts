@@ -156,6 +156,12 @@ describe('a restore for a time before an attack', () => {
     });
   });
 
+  test('warns if its restore point reached the bucket after that time', async () => {
+    server.aheadMs = 60_000;
+    const { timeMs } = await add('slightly backdated');
+    expect((await restored([oldKey], timeMs + 1)).warnings).toContain('after the time of --at');
+  });
+
   test('uses a bucket that was copied, although all its objects were written late', async () => {
     server.aheadMs = DAY_MS;
     const { timeMs } = await add('copied');

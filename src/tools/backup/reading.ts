@@ -93,6 +93,10 @@ async function candidatesIn(points: RestorePoints, { atMs, warn }: ReadOptions):
         warn(
           `${place}: the restore points after ${timeOf(punctual[0])} were written long after their time, and may be forged`,
         );
+      if (punctual[0].timeMs < atMs && points.writtenMsOf(punctual[0]) > atMs)
+        warn(
+          `${place}: the restore point of ${timeOf(punctual[0])} reached the bucket after the time of --at; after an attack, give a time two hours before it`,
+        );
       candidates = punctual;
     }
   }
