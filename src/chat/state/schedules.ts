@@ -45,7 +45,7 @@ const Schedule = record({
   ...HANDOVER_PLAN,
   /** The oldest first. */
   overrides: listOf(Override, MAX_OVERRIDES),
-  /** The latest handovers since the schedule was set, each with the `holder` and `since` before it. The oldest comes first. */
+  /** The most recent handovers, oldest first, so that they can be undone. Each records whose shift it ended, and when that had begun. */
   pastHandovers: listOf(record({ at: count, holder: count, since: count }), MAX_PAST_HANDOVERS),
   /** The overrides that have ended last. They apply again if it turns out that the clocks were ahead. */
   pastOverrides: listOf(Override, MAX_OVERRIDES),

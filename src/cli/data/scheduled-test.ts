@@ -41,7 +41,8 @@ export function runScheduledTest(flags: ConfigFlags): Promise<void> {
 async function runTest(flags: ConfigFlags, isRetry: boolean): Promise<void> {
   // If memory runs out, Linux must kill the test, and not the server.
   attempt(() => writeFileSync('/proc/self/oom_score_adj', '1000'));
-  // `synod run` has named a new folder in TMPDIR. If it cannot be created, the test fails with advice.
+  // `synod run` sets TMPDIR to a folder that does not exist yet, and deletes it afterwards. If it cannot be created
+  // here, the test reports that when it first needs the folder.
   attempt(() => mkdirSync(tmpdir(), { mode: 0o700 }));
   // After a failed test, a backup that is not scheduled reads back all objects, and replaces the damaged ones.
   if (isRetry) await continueBackup(flags, tell);

@@ -55,7 +55,7 @@ export async function openForReading(destination: Destination, { atMs }: ReadOpt
 export async function chooseRestorePoint(points: RestorePoints, options: ReadOptions): Promise<Complete | undefined> {
   const { atMs = Infinity, logIds, warn } = options;
   const { place } = points.destination;
-  const candidates = await candidatesIn(points, options);
+  const candidates = await withoutOutdated(points, pointsUpTo(points, options));
   let skipped: string | undefined;
   for (const point of candidates) {
     const chosen = await points.ifComplete(point);
@@ -75,32 +75,34 @@ export async function chooseRestorePoint(points: RestorePoints, options: ReadOpt
   return undefined;
 }
 
-/** The restore points to choose from, newest first. Their names can mislead, so the times of their writing count too. */
-async function candidatesIn(points: RestorePoints, { atMs, warn }: ReadOptions): Promise<readonly RestorePoint[]> {
+/** The restore points up to the time of `--at`, newest first, without those that an intruder may have backdated. */
+function pointsUpTo(points: RestorePoints, { atMs, warn }: ReadOptions): readonly RestorePoint[] {
+  const all = points.all.toReversed();
+  if (atMs === undefined) return all;
   const { place, usesOldVersions } = points.destination;
-  let candidates = points.all.toReversed();
-  if (atMs !== undefined) {
-    if (candidates.some((one) => one.timeMs > atMs && points.writtenMsOf(one) < atMs && !points.isPlausible(one)))
-      warn(`${place}: a wrong clock has given some restore points a later time than --at; see synod backup --list`);
-    candidates = candidates.filter(({ timeMs }) => timeMs <= atMs);
-    // An intruder who has the key can backdate a restore point, but not its arrival in a bucket. In a copy of a bucket,
-    // all restore points arrive late.
-    const punctual = candidates.filter(
-      (one) => one.timeMs === atMs || points.writtenMsOf(one) <= one.timeMs + WRITING_MS,
+  if (all.some((one) => one.timeMs > atMs && points.writtenMsOf(one) < atMs && !points.isPlausible(one)))
+    warn(`${place}: a wrong clock has given some restore points a later time than --at; see synod backup --list`);
+  const earlier = all.filter(({ timeMs }) => timeMs <= atMs);
+  // An intruder who has the key can put any time into a restore point's name, but the bucket records when it was uploaded.
+  const punctual = earlier.filter((one) => one.timeMs === atMs || points.writtenMsOf(one) <= one.timeMs + WRITING_MS);
+  const [newest] = punctual;
+  // If every restore point was uploaded long after its time, the bucket is a copy, and its upload times prove nothing.
+  if (!usesOldVersions || !newest) return earlier;
+  if (newest !== earlier[0])
+    warn(`${place}: the restore points after ${timeOf(newest)} were written long after their time, and may be forged`);
+  if (newest.timeMs < atMs && points.writtenMsOf(newest) > atMs)
+    warn(
+      `${place}: the restore point of ${timeOf(newest)} reached the bucket after the time of --at; after an attack, give a time two hours before it`,
     );
-    if (usesOldVersions && punctual[0]) {
-      if (punctual[0] !== candidates[0])
-        warn(
-          `${place}: the restore points after ${timeOf(punctual[0])} were written long after their time, and may be forged`,
-        );
-      if (punctual[0].timeMs < atMs && points.writtenMsOf(punctual[0]) > atMs)
-        warn(
-          `${place}: the restore point of ${timeOf(punctual[0])} reached the bucket after the time of --at; after an attack, give a time two hours before it`,
-        );
-      candidates = punctual;
-    }
-  }
-  // An old version is outdated if the chat has written a restore point since, even one with an earlier name.
+  return punctual;
+}
+
+/**
+ * Leaves out a deleted or overwritten restore point if the chat has written another one since, even one with an earlier
+ * time in its name.
+ * @param candidates newest first
+ */
+async function withoutOutdated(points: RestorePoints, candidates: readonly RestorePoint[]) {
   for (const current of candidates) {
     if (points.isOldVersion(current) || !(await points.manifestOf(current))) continue;
     const isOutdated = (one: RestorePoint) =>

@@ -99,7 +99,7 @@ function undoHandovers(schedule: Schedule, time: number, isAvailable: Availabili
 /** Undoes the handovers, and the starts and ends of overrides, that clocks which were ahead have caused. */
 export function rewind(schedule: Schedule, time: number, isAvailable: Availability): Schedule {
   const hasEnded = ({ to }: Override) => to <= time + TOLERANCE_MS;
-  // An immediate override that was made by the wrong clocks has been served, and does not come again.
+  // An override that began at once while the clocks were ahead was meant for that moment, so it does not apply again.
   const open = schedule.pastOverrides.filter(
     (one) => !hasEnded(one) && !(one.isImmediate && one.from > time + TOLERANCE_MS),
   );
