@@ -2,6 +2,7 @@
 import { DAY_MS, HOUR_MS } from '../../../../src/chat/values/limits';
 import { FORMAT } from '../../../../src/store/journal/folder';
 import type { Destination, Listed } from '../../../../src/tools/backup/destination';
+import { chooseRestorePoint } from '../../../../src/tools/backup/reading';
 import { expiredOf, type Manifest, nameOf, RestorePoints } from '../../../../src/tools/backup/restore-points';
 
 const MIDNIGHT_MS = 100 * DAY_MS;
@@ -151,6 +152,16 @@ test('a restore point that lacks an object does not make the complete one before
   await bucket.pruneAfter(30 * DAY_MS);
   const points = await RestorePoints.open(bucket);
   expect([points.all.length, await points.ifComplete({ name, timeMs: MIDNIGHT_MS })]).toEqual([2, expect.anything()]);
+});
+
+test('without old versions, as in a folder, a restore point that was copied in late is still chosen for its time', async () => {
+  const bucket = new MemoryBucket();
+  await bucket.addRestorePoint('first');
+  const { name, timeMs } = await bucket.addRestorePoint('second');
+  bucket.nowMs += DAY_MS;
+  await bucket.write(name, (await bucket.read(name)) as Uint8Array);
+  const options = { atMs: timeMs + 1, progress: () => {}, warn: () => {} };
+  expect((await chooseRestorePoint(await RestorePoints.open(bucket), options))?.point.name).toBe(name);
 });
 
 describe('at the boundaries of the retention period,', () => {
