@@ -5,10 +5,11 @@
 const { readFileSync } = require('node:fs');
 
 const { now } = Date;
-let aheadMs = 0;
+const read = () => Number(readFileSync(process.env.WRONG_CLOCK_FILE, 'utf8'));
+let aheadMs = read();
 
 setInterval(() => {
-  aheadMs = Number(readFileSync(process.env.WRONG_CLOCK_FILE, 'utf8'));
+  aheadMs = read();
 }, 250).unref();
 
 Date.now = () => now() + aheadMs;

@@ -187,12 +187,16 @@ export async function startNtfy(topics = '*', flags: readonly string[] = [], hos
   await until('ntfy answers', async () => (await fetch(`${url}/v1/health`).catch(() => {}))?.ok === true);
 
   /** Subscribes to a topic as the app does. @returns a list that grows with the topic's messages and clears */
-  async function subscribe(topic: string): Promise<readonly NtfyEvent[]> {
+  async function subscribe(topic: string, onEvent?: (event: NtfyEvent) => void): Promise<readonly NtfyEvent[]> {
     const lines = createInterface((await once(get(`${url}/${topic}/json?since=all`), 'response'))[0]);
     const events: NtfyEvent[] = [];
     lines
       .on('error', () => {})
-      .on('line', (line) => line.includes('"event":"message') && events.push(JSON.parse(line)));
+      .on('line', (line) => {
+        if (!line.includes('"event":"message')) return;
+        events.push(JSON.parse(line));
+        onEvent?.(JSON.parse(line));
+      });
     return events;
   }
 
