@@ -2,9 +2,8 @@
  * Three hosts as docs/how-to/install.md describes them, each with `synod run` and Caddy in its own network namespace, and with its own
  * clock. The chat's name has the addresses of all three. All other programs run on the router, with the real time.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { BIN } from '../../support/harness/constants';
 import { NTFY_TOKEN } from '../../support/harness/pager-services';
 import { Network, ROUTER } from '../chaos/network';
@@ -107,10 +106,8 @@ function runWith(env: object, command: readonly string[]): Promise<string> {
 }
 
 async function startBucket(): Promise<void> {
-  const { AWS_ENDPOINT_URL: endpoint, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = BUCKET;
-  const env = { MINIO_ROOT_USER: accessKeyId, MINIO_ROOT_PASSWORD: secretAccessKey, HOME: process.cwd() };
-  launch('minio', ['minio', 'server', '--address', new URL(endpoint).host, 'bucket'], env);
-  await untilServing(`${endpoint}/minio/health/cluster`);
-  const client = new S3Client({ endpoint, region: BUCKET.AWS_REGION, credentials: { accessKeyId, secretAccessKey } });
-  await client.send(new CreateBucketCommand({ Bucket: 'backups' }));
+  const env = { MINIO_ROOT_USER: BUCKET.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: BUCKET.AWS_SECRET_ACCESS_KEY };
+  mkdirSync('minio/backups', { recursive: true });
+  launch('minio', ['minio', 'server', `--address=${ROUTER}:9000`, 'minio'], { ...env, HOME: process.cwd() });
+  await untilServing(`${BUCKET.AWS_ENDPOINT_URL}/minio/health/cluster`);
 }

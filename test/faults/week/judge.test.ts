@@ -4,7 +4,13 @@ const span = (from: number, to: number) => ({ from: 1000 * from, to: 1000 * to }
 const outage = (subject: string, from: number, to: number) => ({ monitor: 'kuma', subject, ...span(from, to) });
 
 function page(person: string, second: number, text: string, acknowledged?: number): Page {
-  return { id: `${second}`, person, at: 1000 * second, text, ...(acknowledged && { acknowledgedAt: 1000 * acknowledged }) };
+  return {
+    id: `${second}`,
+    person,
+    at: 1000 * second,
+    text,
+    ...(acknowledged && { acknowledgedAt: 1000 * acknowledged }),
+  };
 }
 
 /** The wiki is down from second 100 to 400. Bob hands over to Carol at second 1,000, and Dana is the fallback after two minutes. */
@@ -42,7 +48,11 @@ test.each([
 });
 
 test('a page that counts further alerts covers the other outages of its monitor only', () => {
-  const outages = [outage('wiki', 100, 400), outage('forum', 100, 400), { ...outage('ledger', 100, 400), monitor: 'other' }];
+  const outages = [
+    outage('wiki', 100, 400),
+    outage('forum', 100, 400),
+    { ...outage('ledger', 100, 400), monitor: 'other' },
+  ];
   const counting = page('bob', 150, 'wiki\n5 alerts in all, also a; b; c; ….', 160);
   expect(verdictOf([counting], { outages }).delaysMs).toEqual([50_000, 50_000, undefined]);
 });

@@ -130,7 +130,9 @@ function whatWasMissed(week: Week, outage: Outage): readonly string[] {
   const { person: fallback, afterMs } = week.fallback;
   const successors = week.shifts.filter(({ person, from }) => from > first.at && lacks(person, from));
   return [
-    ...(lacks(fallback, first.at + afterMs) ? [`nobody answered, and the fallback ${fallback} was not paged in time`] : []),
+    ...(lacks(fallback, first.at + afterMs)
+      ? [`nobody answered, and the fallback ${fallback} was not paged in time`]
+      : []),
     ...successors.map(({ person }) => `nobody answered, and ${person} was not paged at the handover`),
   ];
 }

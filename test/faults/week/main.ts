@@ -22,12 +22,22 @@ const INSTALL = {
 };
 
 const flags = new Command('week')
-  .description("Lives through a week on call, and compares the monitors' record of outages with what the phones received.")
-  .option('--minutes <n>', 'the least real time; each day needs 8 minutes, so less than 56 gives fewer days', upTo(MAX_MINUTES), 60)
+  .description(
+    "Lives through a week on call, and compares the monitors' record of outages with what the phones received.",
+  )
+  .option(
+    '--minutes <n>',
+    'the least real time; each day needs 8 minutes, so less than 56 gives fewer days',
+    upTo(MAX_MINUTES),
+    60,
+  )
   .option('--seed <seed>', 'chooses the outages, the faults and the answers (default: by chance)', upTo(MAX_SEED))
   .option('--uptime-kuma <folder>', 'where Uptime Kuma 2 is installed')
   .option('--keep', 'keep the logs and the record even if no page was missed')
-  .addHelpText('after', '\nEnds with 0 when no page was missed, 1 when one was or the run failed, 2 when it cannot start.')
+  .addHelpText(
+    'after',
+    '\nEnds with 0 when no page was missed, 1 when one was or the run failed, 2 when it cannot start.',
+  )
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.ok : EXIT.usage))
   .parse()
   .opts<{ minutes: number; seed?: number; uptimeKuma?: string; keep?: boolean }>();
@@ -55,11 +65,15 @@ async function main(): Promise<number> {
 
 function whatIsMissing(kuma: string): readonly string[] {
   const obstacle = whyNoNamespaces();
-  const hasKuma = ['server/server.js', 'node_modules/socket.io-client'].every((one) => existsSync(path.join(kuma, one)));
+  const hasKuma = ['server/server.js', 'node_modules/socket.io-client'].every((one) =>
+    existsSync(path.join(kuma, one)),
+  );
   return [
     ...(obstacle ? [`network namespaces, but ${obstacle}`] : []),
     ...Object.entries(INSTALL).flatMap(([name, how]) => (findProgram(name) ? [] : `${name} on the PATH (${how})`)),
-    ...(hasKuma ? [] : ['--uptime-kuma FOLDER (clone https://github.com/louislam/uptime-kuma, and run npm run setup there)']),
+    ...(hasKuma
+      ? []
+      : ['--uptime-kuma FOLDER (clone https://github.com/louislam/uptime-kuma, and run npm run setup there)']),
   ];
 }
 

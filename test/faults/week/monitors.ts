@@ -81,7 +81,9 @@ export class Monitors {
       const isUp = !this.broken.has(url.slice(1));
       const pods = Array.from({ length: PODS }, (_, pod) => `pod_ready{pod="pod-${pod}"} ${Number(isUp)}\n`);
       const isStorm = url === `/${STORM}`;
-      response.writeHead(isUp || isStorm ? 200 : 503, { 'content-type': 'text/plain' }).end(isStorm ? pods.join('') : '');
+      response
+        .writeHead(isUp || isStorm ? 200 : 503, { 'content-type': 'text/plain' })
+        .end(isStorm ? pods.join('') : '');
     });
     await once(server.listen(Number(TARGET.split(':')[1]), '127.0.0.1'), 'listening');
   }
@@ -130,7 +132,11 @@ async function startPrometheus(): Promise<void> {
     global: { scrape_interval: '5s', evaluation_interval: '5s' },
     rule_files: ['rules.yml', `${EXAMPLES}/watchdog.rules.yml`],
     alerting: { alertmanagers: [{ static_configs: [{ targets: ALERTMANAGERS.map(({ web }) => web) }] }] },
-    scrape_configs: JOBS.map((job) => ({ job_name: job, metrics_path: `/${job}`, static_configs: [{ targets: [TARGET] }] })),
+    scrape_configs: JOBS.map((job) => ({
+      job_name: job,
+      metrics_path: `/${job}`,
+      static_configs: [{ targets: [TARGET] }],
+    })),
   };
   writeFileSync('prometheus.yml', stringify(config));
   const files = ['--config.file=prometheus.yml', '--storage.tsdb.path=prometheus'];
@@ -143,7 +149,9 @@ async function outagesInPrometheus(since: number): Promise<readonly Outage[]> {
   const query = 'max by (job) (ALERTS{alertstate="firing", severity="critical"}) or max by (job) (0 * up)';
   const range = `start=${start}&end=${end}&step=${Math.ceil((end - start) / MAX_STEPS)}`;
   const answer = await fetch(`http://${PROMETHEUS}/api/v1/query_range?query=${encodeURIComponent(query)}&${range}`);
-  const { data } = (await answer.json()) as { data: { result: { metric: { job: string }; values: [number, string][] }[] } };
+  const { data } = (await answer.json()) as {
+    data: { result: { metric: { job: string }; values: [number, string][] }[] };
+  };
   return data.result.flatMap(({ metric, values }) => {
     const samples = values.map(([second, value]) => ({ at: 1000 * second, isDown: value === '1' }));
     return spansOf(samples).map((span) => ({ ...span, monitor: 'prometheus', subject: metric.job }));

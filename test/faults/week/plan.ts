@@ -51,7 +51,9 @@ export function planWeek(random: Random, minutes: number): readonly Day[] {
   const storms = shuffled(random, HAS_STORM);
   return shuffled(random, WITHOUT_MAJORITY_MS)
     .slice(0, count)
-    .map((withoutMajorityMs, day) => planDay(random, (60_000 * minutes) / count, withoutMajorityMs, storms[day] ?? false));
+    .map((withoutMajorityMs, day) =>
+      planDay(random, (60_000 * minutes) / count, withoutMajorityMs, storms[day] ?? false),
+    );
 }
 
 /** Everything begins in the first half of the day, so that it is over before the clocks are set to the next day. */

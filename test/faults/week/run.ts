@@ -111,7 +111,10 @@ class Run {
 
 function reportOf({ pages }: Week, { outages, missed, needless }: Verdict): string {
   const delaysOf = (some: Verdict['outages']) => {
-    const { max, median } = figure(some.flatMap(({ delayMs }) => (delayMs === undefined ? [] : delayMs / 1000)), 1);
+    const { max, median } = figure(
+      some.flatMap(({ delayMs }) => (delayMs === undefined ? [] : delayMs / 1000)),
+      1,
+    );
     return `longest delay ${max} s, median ${median} s`;
   };
   const byMonitor = [...new Set(outages.map(({ monitor }) => monitor))].sort().map((name) => {
@@ -124,8 +127,12 @@ function reportOf({ pages }: Week, { outages, missed, needless }: Verdict): stri
     ...byMonitor,
     `  pages to the fallback: ${pages.filter(({ person }) => person === FALLBACK.person).length}`,
     `  outages that a page has counted, but none has named: ${onlyCounted.length}`,
-    ...missed.map(({ outage, why }) => `missed: ${outage.subject}, ${timeOf(outage.from)} to ${timeOf(outage.to)}: ${why}`),
-    ...needless.map(({ page, why }) => `needless: ${timeOf(page.at)} to ${page.person}, "${page.text.split('\n')[0]}": ${why}`),
+    ...missed.map(
+      ({ outage, why }) => `missed: ${outage.subject}, ${timeOf(outage.from)} to ${timeOf(outage.to)}: ${why}`,
+    ),
+    ...needless.map(
+      ({ page, why }) => `needless: ${timeOf(page.at)} to ${page.person}, "${page.text.split('\n')[0]}": ${why}`,
+    ),
   ].join('\n');
 }
 
@@ -161,7 +168,8 @@ async function main({ minutes, seed, folder, kuma }: RunSettings): Promise<numbe
   console.log(await hosts.synod('backup', '--check'));
   // A monitor that has noticed nothing would make any pager look perfect.
   const caused = days.flatMap(({ breakages }) => breakages).length;
-  if (week.outages.length < caused) throw new Error(`the monitors have recorded ${week.outages.length} of ${caused} outages`);
+  if (week.outages.length < caused)
+    throw new Error(`the monitors have recorded ${week.outages.length} of ${caused} outages`);
   return verdict.missed.length > 0 ? EXIT.failure : EXIT.ok;
 }
 

@@ -80,7 +80,10 @@ export class Team {
     this.pages.push(page);
     log(`${person} is paged: ${title} ${/\d+ alerts in all.*/.exec(page.text) ?? ''}`);
     const answer = person === FALLBACK.person ? 'soon' : this.answerTo(page);
-    if (answer !== 'never') await this.acknowledge(page, button, randomInt(this.random, ...REACTION_MS[answer]));
+    if (answer === 'never') return;
+    const [least, most] = REACTION_MS[answer];
+    await sleep(randomInt(this.random, least, most));
+    await this.acknowledge(page, button);
   }
 
   /** A page for several outages is answered like the most pressing one. */
@@ -90,11 +93,12 @@ export class Team {
   }
 
   /** Presses a notification's button until the chat gives a final answer, or the notification is gone. */
-  private async acknowledge(page: Page, button: string, afterMs: number): Promise<void> {
-    await sleep(afterMs);
+  private async acknowledge(page: Page, button: string): Promise<void> {
     while (!this.cleared.has(`${page.person} ${page.id}`)) {
       const status = await press(button);
-      log(`${page.person} acknowledges at ${new URL(button).host} (${status || 'no answer'}): ${page.text.split('\n')[0]}`);
+      log(
+        `${page.person} acknowledges at ${new URL(button).host} (${status || 'no answer'}): ${page.text.split('\n')[0]}`,
+      );
       if (status === 200) page.acknowledgedAt = Date.now();
       if (status > 0 && status < 500) return;
       await sleep(PRESS_AGAIN_MS);
