@@ -52,7 +52,7 @@ export function recoveryFileOf({ keys }: Pick<ClusterConfig, 'keys'>): string {
 /** Reads a recovery file. Throws a `ConfigError` if it is missing or invalid. */
 export function readRecovery(file: string): Recovery {
   const text = textOf(file, 'run synod keygen in the folder that synod init made, and copy this file from there');
-  const settingOf = (name: string) => new RegExp(`^# *${name} *= *(\\S+)`, 'm').exec(text)?.[1];
+  const settingOf = (name: string) => new RegExp(`^# *${name} *= *(\\S.*)`, 'm').exec(text)?.[1]?.trimEnd();
   const to = settingOf('to') ?? '';
   const keys = Array.from(text.matchAll(KEY_LINES), ([, created = '', identity = '']) => ({
     identity,
