@@ -5,7 +5,7 @@ import path from 'node:path';
 import type { Command } from 'commander';
 import { z } from 'zod';
 import { MAX_EXPORTS } from '../../src/chat/features/accounts/exports';
-import { MAX_HEARTBEATS } from '../../src/chat/features/alerts/heartbeats';
+import { MAX_HEARTBEATS } from '../../src/chat/state/heartbeats';
 import { MAX_ALERT_CARDS, MAX_ALERTS } from '../../src/chat/values/alerts';
 import { JOIN_LINKS, PAGER_SETUPS, TIMELINE_ENTRIES, URGENT_PER_HOUR } from '../../src/chat/values/limits';
 import { commandLine } from '../../src/cli/program';

@@ -29,6 +29,8 @@ const StandbyWebhook = record({
   threshold: Threshold,
   /** The end of its maintenance window; 0 for none. */
   snoozedUntil: count,
+  /** Set if it expects heartbeats. The alerts in its requests then only show that their sender is alive. */
+  hasHeartbeat: optional(flag),
   levels: listOf(StandbyLevel),
   /** False if its pages go to admins who are not in its private room. */
   mayShowTitles: flag,

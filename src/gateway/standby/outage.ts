@@ -124,14 +124,16 @@ export class Outage {
 
   /** Records what a monitor has reported. @returns the alerts that the reports have changed or repeated */
   add(webhook: StandbyWebhook, reports: readonly AlertReport[], wallMs: number): readonly RefusedAlert[] {
-    const { author, threshold, snoozedUntil } = webhook;
+    const { author, threshold, snoozedUntil, hasHeartbeat } = webhook;
     const known = this.alertsOf(author);
     const owned = new Map(webhook.owned.filter(({ until }) => wallMs <= until).map((one) => [one.key, one]));
     return reports.flatMap(({ alerts: events, card, cardKey }) =>
       events.flatMap(({ key: reported, state, severity, label }) => {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
         const isIdle = state === 'resolved' && (!fits || (isRoutineEnd(reported) && !known.has(reported)));
-        if (state === 'acknowledged' || isIdle) return [];
+        // A job reports its failure under `HEARTBEAT_KEY`. Any other alert of such a webhook would not have been stored.
+        const isHeartbeat = hasHeartbeat && reported !== HEARTBEAT_KEY;
+        if (state === 'acknowledged' || isIdle || isHeartbeat) return [];
         const key = fits ? reported : OVERFLOW_KEY;
         const isKnown = known.has(key);
         const alert = known.get(key) ?? this.newAlert(author, key);
@@ -276,8 +278,10 @@ function isRoutineEnd(key: string): boolean {
   return key === HEARTBEAT_KEY || key === UNREAD_KEY || key.endsWith(TRUNCATED_SUFFIX);
 }
 
+/** Adds those parts of an alert's label to its card's title that the title lacks. */
 function titleOf(cardTitle: string, label: string): string {
-  const title = label === '' || cardTitle.includes(label) ? cardTitle : `${cardTitle} (${label})`.trim();
+  const lacking = label.split(' · ').filter((part) => !cardTitle.includes(part));
+  const title = lacking.length === 0 ? cardTitle : `${cardTitle} (${lacking.join(' · ')})`.trim();
   return clipped(title.replace(/\s+/g, ' '), MAX_GAP_TITLE_UNITS);
 }
 

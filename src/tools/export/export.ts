@@ -2,7 +2,6 @@
 
 import { decodeDetails } from '../../chat/api/event-kinds';
 import { GuestEndDates } from '../../chat/features/accounts/guest-end-dates';
-import { Heartbeats } from '../../chat/features/alerts/heartbeats';
 import { isLinkEnded } from '../../chat/features/credentials/device-links';
 import { Branding, pictureOf } from '../../chat/features/files/pictures';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/files/uploads';
@@ -17,6 +16,7 @@ import { EmailAddresses, emailOf, Identities } from '../../chat/rules/identity-s
 import { pagingRoomsOf, thresholdOf, trustedGroupOf } from '../../chat/rules/paging-rights';
 import { AlertGroups } from '../../chat/state/alerts';
 import type { Credential, LASTING_KINDS } from '../../chat/state/credentials';
+import { Heartbeats } from '../../chat/state/heartbeats';
 import { PagingSettings } from '../../chat/state/paging';
 import { isBot, type Person } from '../../chat/state/people';
 import { Permissions } from '../../chat/state/permissions';

@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT } from '../../../src/lib/exit';
+import { counted } from '../../../src/lib/format';
 import { seededRandom } from '../../../src/lib/prng';
 import { figure } from '../../support/harness/figures';
 import { MailSink } from '../../support/harness/mail-sink';
@@ -162,7 +163,7 @@ async function main({ minutes, seed, folder, kuma }: RunSettings): Promise<numbe
   const week = await run.record();
   const verdict = judge(week);
   const { median, max } = figure(loads, 1);
-  const length = `${days.length} days in ${Math.round((Date.now() - start) / 60_000)} minutes`;
+  const length = `${counted(days.length, 'day')} in ${Math.round((Date.now() - start) / 60_000)} minutes`;
   console.log(`\n${length}, with ${mail.mails.length - mailsBefore} mails; load average ${median}, at most ${max}`);
   console.log(reportOf(week, verdict));
   console.log(await hosts.synod('backup', '--check'));

@@ -18,7 +18,6 @@
 import { type Command, GroupCommand, type Open } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
 import { answerQuery, problemIn, QUERIES as QUERY_KINDS, type QueryKind, queryOf } from '../../../src/chat/api/queries';
-import { Heartbeats } from '../../../src/chat/features/alerts/heartbeats';
 import { Files } from '../../../src/chat/features/files/uploads';
 import { PushSender } from '../../../src/chat/features/outbox/contact-methods';
 import { MailService, setMailMethod, TransactionalMails } from '../../../src/chat/features/outbox/mail-state';
@@ -27,6 +26,7 @@ import type { ChatMachine } from '../../../src/chat/machine';
 import { UrgentMessages } from '../../../src/chat/rules/escalations';
 import { AlertCards } from '../../../src/chat/state/alerts';
 import { Credentials } from '../../../src/chat/state/credentials';
+import { Heartbeats } from '../../../src/chat/state/heartbeats';
 import { PagingCards, TrackedAlerts } from '../../../src/chat/state/paging';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { Schedules } from '../../../src/chat/state/schedules';

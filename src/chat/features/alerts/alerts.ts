@@ -11,6 +11,7 @@ import { refuseAlertsIn, refuseChange, tellOnCall } from '../../rules/paging-rig
 import { mayManageBot, noSuchRoom, readableRoom, refuseResponse, roomScope } from '../../rules/preconditions';
 import { mayRead } from '../../rules/visibility';
 import { type AlertCard, AlertCards, AlertGroups, Alerts } from '../../state/alerts';
+import { Heartbeats, MAX_HEARTBEATS } from '../../state/heartbeats';
 import { PagingCards, PagingSettings } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import { RefusedRequests } from '../../state/refused-requests';
@@ -42,15 +43,7 @@ import { setAlertGroup } from '../on-call/paging';
 import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
 import { byImportance, updateCard } from './card-messages';
-import {
-  expectHeartbeat,
-  Heartbeats,
-  isLookDue,
-  jobFailed,
-  lookAtHeartbeats,
-  MAX_HEARTBEATS,
-  takeSuccess,
-} from './heartbeats';
+import { expectHeartbeat, isLookDue, jobFailed, lookAtHeartbeats, takeSuccess } from './heartbeats';
 import { dueEscalations, pageOrHold } from './paging-of-0.5';
 import { onRequestAccepted, reportRefusal } from './refused-requests';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';

@@ -7,28 +7,27 @@
  */
 
 import { formatDuration } from '../../../lib/format';
-import { count, countFrom, countTo, flag, type Of, optional, record, text } from '../../../lib/schema';
+import { countTo, optional, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { command, type Now, type Result } from '../../rules/feature';
 import { refuseAlertsIn } from '../../rules/paging-rights';
 import { roomOf } from '../../rules/preconditions';
 import { isLockedOut } from '../../rules/visibility';
 import { Alerts } from '../../state/alerts';
+import { type Heartbeat, Heartbeats } from '../../state/heartbeats';
 import type { Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { table } from '../../state/table';
 import { asPerson } from '../../values/actor';
 import { alertKey, HEARTBEAT_KEY } from '../../values/alerts';
 import { maxCardBytes, refuseCards } from '../../values/cards';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
-import { PersonKey, withoutCommand } from '../../values/ids';
-import { MAX_HEARTBEAT_SECONDS, MINUTE_MS } from '../../values/limits';
+import { VERSION_0_6 } from '../../values/cluster';
+import { type PersonKey, withoutCommand } from '../../values/ids';
+import { MINUTE_MS } from '../../values/limits';
 import { type Refusal, refuse } from '../../values/refusals';
 import { shorten } from '../../values/text';
 import { onRequestAccepted } from './refused-requests';
 import { applyReport, refuseOneMoreRoom } from './reports';
 
-export const MAX_HEARTBEATS = { ofOne: 100, ofAll: 2000 } as const;
 /**
  * The interval between two checks of a heartbeat. The leader tests every 10 s whether a sweep is due, so two checks are
  * at most 35 s apart while the cluster works.
@@ -37,30 +36,6 @@ const LOOK_MS = 25_000;
 const OUTAGE_MS = 45_000;
 /** An overdue heartbeat reports its alert again after each further interval, but at least this often. */
 const MAX_REPEAT_MS = 30 * MINUTE_MS;
-
-const Heartbeat = record({
-  key: PersonKey,
-  seconds: countFrom(1, MAX_HEARTBEAT_SECONDS),
-  /** When the last request came, in milliseconds since the epoch; 0 if none has. */
-  lastAt: count,
-  /** When the next request is overdue, on the log's monotonic clock. */
-  dueAt: count,
-  /** The log's two clocks when a sweep last checked this heartbeat. Both are 0 while the heartbeat is paused. */
-  lookedAt: record({ time: count, monotonicTime: count }),
-  /** Whether an outage has restarted the interval since the last request. */
-  isRestarted: flag,
-  isOverdue: flag,
-});
-type Heartbeat = Of<typeof Heartbeat>;
-
-export const Heartbeats = table('heartbeats', {
-  row: Heartbeat,
-  key: ({ key }) => key,
-  owner: ({ key }) => key,
-  bounds: () => ({ rows: MAX_HEARTBEATS.ofAll }),
-  deleteOn: { personRemoved: ['key'], personForgotten: ['key'] },
-  since: VERSION_0_5,
-});
 
 /** Starts the interval of a webhook's heartbeat, or with 0 seconds removes it. Either resolves its alert. */
 export function expectHeartbeat(application: Application, webhook: Person, seconds: number, lastAt?: number): void {

@@ -10,6 +10,7 @@ import { feature } from '../../rules/feature';
 import { tell, tellAdmins } from '../../rules/notices';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertCards } from '../../state/alerts';
+import { Heartbeats } from '../../state/heartbeats';
 import { PagingCards, TrackedAlerts } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
@@ -18,7 +19,7 @@ import { VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN } from '../../values/ids';
 import { giveUp } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
-import { Heartbeats, hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
+import { hasRunningHeartbeat, pauseHeartbeat } from './heartbeats';
 
 const REPLY = 'This message pages nobody any more, because its sender has lost access.';
 

@@ -7,6 +7,7 @@ import { query } from '../../rules/feature';
 import { pagingRoomsOf, thresholdOf, trustedGroupOf } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups, Alerts } from '../../state/alerts';
+import { Heartbeats } from '../../state/heartbeats';
 import { type Owner, PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
@@ -122,6 +123,7 @@ function webhooksOf(state: ChatState, routes: Routes, admins: readonly Person[])
     const standIns = isCovered ? [] : admins;
     return {
       ...{ author, nick, threshold, snoozedUntil: snoozedUntil(state, author) },
+      hasHeartbeat: state.table(Heartbeats).has(key) || undefined,
       secretIds: state
         .credentialsOf(key)
         .flatMap((one) => (state.isUsable(one) && one.hash ? lookupIdOf(one.hash) : [])),

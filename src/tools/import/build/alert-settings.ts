@@ -1,9 +1,10 @@
 /** Imports whom the alerts of a bot, a webhook or Synod itself page, when their acknowledgements expire, and heartbeats. */
 
-import { expectHeartbeat, Heartbeats, MAX_HEARTBEATS } from '../../../chat/features/alerts/heartbeats';
+import { expectHeartbeat } from '../../../chat/features/alerts/heartbeats';
 import type { ChatMachine } from '../../../chat/machine';
 import { storeAlertGroup, trustIfOwnerMay } from '../../../chat/rules/paging-rights';
 import { AlertGroups } from '../../../chat/state/alerts';
+import { Heartbeats, MAX_HEARTBEATS } from '../../../chat/state/heartbeats';
 import { PagingSettings } from '../../../chat/state/paging';
 import { isBot, type Person } from '../../../chat/state/people';
 import type { UserGroup } from '../../../chat/state/user-groups';

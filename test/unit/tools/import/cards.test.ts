@@ -1,9 +1,9 @@
 /** Cards and alerts in exports and imports. */
 
 import type { Command } from '../../../../src/chat/api/commands';
-import { Heartbeats, MAX_HEARTBEATS } from '../../../../src/chat/features/alerts/heartbeats';
 import { pagingRoomsOf, trustedGroupOf } from '../../../../src/chat/rules/paging-rights';
 import { AlertCards } from '../../../../src/chat/state/alerts';
+import { Heartbeats, MAX_HEARTBEATS } from '../../../../src/chat/state/heartbeats';
 import { textOfAlert } from '../../../../src/chat/values/alerts';
 import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
 import { keyFor } from '../../../support/people';
