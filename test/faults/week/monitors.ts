@@ -103,7 +103,7 @@ export class Monitors {
     const { id } = await this.askKuma('addNotification', notification, null);
     for (const name of SERVICES.kuma) {
       const check = { name, type: 'http', url: `http://${TARGET}/${name}`, accepted_statuscodes: ['200-299'] };
-      const timing = { interval: 20, retryInterval: 20, timeout: 16, maxretries: 0, resendInterval: 0 };
+      const timing = { interval: 20, retryInterval: 20, timeout: 16, maxretries: 0, resendInterval: 1 };
       const unused = { conditions: [], kafkaProducerBrokers: [], rabbitmqNodes: [] };
       const added = await this.askKuma('add', { ...check, ...timing, ...unused, notificationIDList: { [id]: true } });
       this.kumaIds.set(name, added.monitorID);
