@@ -40,6 +40,8 @@ export interface RefusedAlert {
   readonly author: number;
   readonly key: string;
   title: string;
+  /** The key of the card on which it would have been shown. */
+  cardKey?: string;
   isFiring: boolean;
   /** When it last began or ended, in milliseconds since the epoch, and the severity with which it last began to page. */
   changedAt: number;
@@ -74,7 +76,7 @@ export interface OutageRecord {
   requests: number;
 }
 
-/** One page for one person, about everything that is open for them. The newest alerts come first. */
+/** One page for one person, about everything that is open for them. It names only the first few alerts. */
 export interface Ring {
   readonly person: number;
   readonly alerts: readonly RefusedAlert[];
@@ -158,7 +160,13 @@ export class Outage {
         // An alert that has resolved, and returns below the threshold or in a maintenance window, must not resume its page.
         else if (alert.isAnswered ? isNewOutage : isBack) Object.assign(alert, { revision: 0, isAnswered: false });
         if (isFiring !== alert.isFiring || !isKnown) alert.changedAt = Math.round(wallMs);
-        return Object.assign(alert, { title: title || alert.title, isFiring, reportedAt: wallMs, isStored: false });
+        return Object.assign(alert, {
+          title: title || alert.title,
+          cardKey,
+          isFiring,
+          reportedAt: wallMs,
+          isStored: false,
+        });
       }),
     );
   }
@@ -179,7 +187,7 @@ export class Outage {
       noteRing(told, alerts, this.record.revision, now.monotonicMs);
       for (const { author } of alerts) this.record.toldUpTo[`${person} ${author}`] = this.record.revision;
       if (!this.record.paged.includes(person)) this.record.paged.push(person);
-      rings.push({ person, alerts: alerts.toSorted((a, b) => b.revision - a.revision) });
+      rings.push({ person, alerts: inOrderOfNaming(alerts) });
     }
     const over = [...this.told].filter(([person, { isOpen }]) => isOpen && !open.has(person));
     for (const [, told] of over) told.isOpen = false;
@@ -283,6 +291,14 @@ function titleOf(cardTitle: string, label: string): string {
   const lacking = label.split(' · ').filter((part) => !cardTitle.includes(part));
   const title = lacking.length === 0 ? cardTitle : `${cardTitle} (${lacking.join(' · ')})`.trim();
   return clipped(title.replace(/\s+/g, ' '), MAX_GAP_TITLE_UNITS);
+}
+
+/** Puts the newest alert of each card before all others, so that a storm on one card cannot hide another outage. */
+function inOrderOfNaming(alerts: readonly RefusedAlert[]): readonly RefusedAlert[] {
+  const newestFirst = alerts.toSorted((a, b) => b.revision - a.revision);
+  const byCard = new Map<string, RefusedAlert>();
+  for (const alert of newestFirst) getOrInsert(byCard, `${alert.author} ${alert.cardKey}`, () => alert);
+  return [...new Set([...byCard.values(), ...newestFirst])];
 }
 
 function isUnanswered({ revision, isFiring, isAnswered, isStored }: RefusedAlert): boolean {

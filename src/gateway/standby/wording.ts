@@ -22,7 +22,7 @@ export interface Origin {
 }
 
 /**
- * @param alerts what the person has to answer, the newest first
+ * @param alerts what the person has to answer, in the order in which to name it
  * @param withTitles whether this notification may quote alerts at all
  */
 export function wordPage(

@@ -1,7 +1,7 @@
 /** Tests what a gateway without a majority makes of the requests of an Alertmanager that is set up as docs/how-to/alerts.md says. */
 
 import { HEARTBEAT_KEY } from '../../../../src/chat/values/alerts';
-import type { StandbyWebhook } from '../../../../src/chat/values/standby';
+import type { StandbyList, StandbyWebhook } from '../../../../src/chat/values/standby';
 import { Outage } from '../../../../src/gateway/standby/outage';
 import { readAlerts } from '../../../../src/gateway/webhooks/alertmanager';
 import { keyFor } from '../../../support/people';
@@ -11,12 +11,14 @@ import { scheduled } from '../../chat/scheduled';
 import { ALICE } from '../../chat/world';
 import { allOf } from '../webhooks/steps';
 
-function listedWebhook(heartbeatSeconds: number): StandbyWebhook {
+function listWith(heartbeatSeconds: number): StandbyList {
   const world = scheduled();
   world.does(ALICE, { type: 'set-heartbeat', nick: 'monitor', seconds: heartbeatSeconds });
   const [list] = runQuery(world.state, keyFor(GATEWAY), 'standby-list', { known: '' }) ?? [];
-  return list?.webhooks[0] as StandbyWebhook;
+  return list as StandbyList;
 }
+
+const listedWebhook = (heartbeatSeconds: number) => listWith(heartbeatSeconds).webhooks[0] as StandbyWebhook;
 
 function firing(labels: object, annotations = {}) {
   const alert = { status: 'firing', labels: { ...labels, severity: 'critical' }, annotations };
@@ -37,4 +39,12 @@ test("a job's failure pages although its webhook expects heartbeats", () => {
 test("a refused alert's title has its summary and its place once", () => {
   const reports = firing({ alertname: 'DiskFull', instance: 'db1' }, { summary: 'The disk is full' });
   expect(Outage.begin(0).add(listedWebhook(0), reports, 0)).toMatchObject([{ title: 'The disk is full (db1)' }]);
+});
+
+test('a page begins with one alert of each card, so that a storm cannot hide another outage', () => {
+  const [outage, webhook] = [Outage.begin(0), listedWebhook(0)];
+  outage.add(webhook, firing({ alertname: 'ShopDown' }), 0);
+  for (const pod of ['a', 'b', 'c']) outage.add(webhook, firing({ alertname: 'PodDown', pod }), 0);
+  const [ring] = outage.step(listWith(0), false, { monotonicMs: 0, wallMs: 0 }).rings;
+  expect(ring?.alerts.map(({ title }) => title)).toEqual(['PodDown (c)', 'ShopDown', 'PodDown (b)', 'PodDown (a)']);
 });
