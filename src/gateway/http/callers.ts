@@ -139,7 +139,8 @@ export class Callers {
     const caller = this.get(secret, request.http.address);
     return this.serve(secret, request, work).catch((error: unknown) => {
       const why = error instanceof SchemaError ? { code: 'bad-request', message: error.message } : error;
-      if (why !== error || why instanceof HttpError) this.reportRefusal(caller, why as Problem);
+      if (why !== error || (why instanceof HttpError && !isSentAgain(request, why)))
+        this.reportRefusal(caller, why as Problem);
       throw error;
     });
   }
@@ -475,4 +476,14 @@ export class Caller {
     this.idle.clear();
     this.onEnd();
   }
+}
+
+/**
+ * Whether a request's connection broke before its body had arrived, and its sender is known to try again. Caddy 2.6 breaks the requests
+ * that have waited for a gateway to start, so each restart of a host would otherwise open a gap.
+ */
+function isSentAgain({ http: { incoming } }: PendingRequest, { code }: Problem): boolean {
+  return (
+    code === 'too-slow' && incoming.socket.destroyed && /^Alertmanager\b/.test(incoming.headers['user-agent'] ?? '')
+  );
 }

@@ -439,6 +439,25 @@ describe('a webhook that receives alerts from a monitoring system', () => {
       expect(refusals).toMatchObject([{ status: 405 }, { status: 400, isEmpty: true }, { isEmpty: false }]);
     }));
 
+  test.each([
+    ['no refusal if it is from Alertmanager, which sends it again', 'Alertmanager/0.28.1', 400],
+    ['a refusal if it is from another sender', 'Uptime-Kuma/2.5.3', 408],
+  ])('a request whose connection breaks before its body is %s', (_, sender, status) =>
+    withPrograms(async ({ url, webhookPath, webhook }) => {
+      await webhook('{"text": "The secret is now known to be valid."}');
+      const refusals = await refusalsDuring(async () => {
+        const socket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => {});
+        socket.end(
+          `POST ${webhookPath} HTTP/1.1\r\nHost: 127.0.0.1\r\nUser-Agent: ${sender}\r\nContent-Length: 9\r\n\r\n`,
+        );
+        await new Promise((resolve) => socket.resume().on('close', resolve));
+        // Only the first refusal in a minute is reported.
+        await webhook('{"text": ');
+      });
+      expect(refusals).toMatchObject([{ status }]);
+    }),
+  );
+
   const keyAfter = (bytes: number) =>
     `{"payload":{"routing_key":"a","log":"${'x'.repeat(bytes)}"},"routing_key":"TOKEN"}`;
   test.each<[string, number, number, string, 'gzip' | 'latin1']>([
