@@ -140,8 +140,7 @@ function drawn({ column, cells, text, foreground, background, bold, dim, underli
   const before = text.length - text.trimStart().length;
   const after = text.length - text.trimEnd().length;
   const looks = `${bold ? ' style="font-weight:bold"' : ''}${dim ? ' opacity="0.6"' : ''}${underline ? ' text-decoration="underline"' : ''}`;
-  // Draw an emoji two cells wide, as the chat window lays it out, although the terminal emulator gives it one cell.
-  const length = fixed(/\p{Emoji_Presentation}/u.test(text) ? 2 * CELL_WIDTH : width - (before + after) * CELL_WIDTH);
+  const length = fixed(width - (before + after) * CELL_WIDTH);
   const place = `x="${fixed(x + before * CELL_WIDTH)}" y="${fixed(y + BASELINE)}" textLength="${length}"`;
   return [
     ...box,

@@ -7,8 +7,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { addPagerService, busyNight } from '../test/e2e/busy-night';
 import { ChatWindow, F2 } from '../test/support/harness/chat-window';
 import { Cluster, synod } from '../test/support/harness/cluster';
+import { freePorts } from '../test/support/harness/ports';
+import { closeAll, closedLater } from '../test/support/harness/programs';
 import { recordDemo } from './record-demo';
 import { screenSvg } from './screen-svg';
 import { shootWebApp } from './web-pictures';
@@ -18,9 +21,14 @@ const TYPING_MS = 300;
 /** How long to wait for a read marker to reach the servers, and for the unread counts on screen to be updated. */
 const READ_MS = 1500;
 const ESCAPE = '\u001b';
+const CTRL_O = '\u000f';
 const SIZE = { columns: 110, rows: 26 };
 /** Wide enough for a thread beside its room. */
 const THREAD_COLUMNS = 130;
+/** Enough rows for the critical alerts and the schedules, but not for the many warnings between them. */
+const ON_CALL_SIZE = { ...SIZE, rows: 18 };
+/** How long ago the alerts on the On call screen began. */
+const ALERT_AGE_MS = 4 * 60_000;
 
 /** The conversation after the alert. Each step has the speaker, their input, and what Alice's screen must then show. */
 const TALK = [
@@ -57,6 +65,7 @@ async function run(): Promise<void> {
     await Promise.all([...windows.values()].map((window) => window.dispose()));
     await cluster.stop();
   }
+  await shootOnCall();
   await shootWebApp(FOLDER);
 }
 
@@ -74,9 +83,12 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
     'checkout',
     '--severity',
     'critical',
-    'Checkout is slow\np99 is 2.4 s, and the limit is 500 ms',
+    '--urgent',
+    'Checkout is slow\n@alice p99 is 2.4 s, and the limit is 500 ms',
   );
-  await alice.until(/FIRING/);
+  await alice.until(/FIRING.*Ctrl-O/s);
+  alice.write(CTRL_O);
+  await alice.until(/acknowledged by alice/);
   for (const [nick, line, seen] of TALK) {
     // Type the lines one by one, because the window would treat several at once as a paste.
     for (const part of line.split('\r')) {
@@ -113,6 +125,36 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   // Take the picture when a new leader has been elected, and before the killed server has restarted.
   await alice.until(/stops posting ─.*silent \d+ s.*up to date/s);
   save('cluster', alice);
+}
+
+/** Takes the picture of the On call screen, as Maya sees it when she is paged during a bad night. */
+async function shootOnCall(): Promise<void> {
+  const cluster = await Cluster.create({ servers: 1 });
+  try {
+    await addPagerService(cluster);
+    cluster.fastClock(1, false)(-ALERT_AGE_MS);
+    cluster.startAll();
+    const port = await freePorts(1);
+    await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);
+    const { maya } = await busyNight(cluster, port);
+    const flags = [String((await maya.command('/devices add')).link)];
+    const window = new ChatWindow({
+      config: cluster.config,
+      folder: cluster.folder,
+      nick: 'maya',
+      flags,
+      ...ON_CALL_SIZE,
+    });
+    closedLater({ close: () => window.dispose() });
+    await window.until(/up to date/);
+    window.say('/oncall');
+    await window.until(/3 alerts are paging you.*@oncall +YOU /s);
+    await sleep(READ_MS);
+    save('on-call', window);
+  } finally {
+    await closeAll();
+    await cluster.stop();
+  }
 }
 
 /** Creates the bot that fires the alert, and returns its token. */

@@ -24,6 +24,8 @@ const MINUTE_MS = 60_000;
 /** How long to wait after changing the cluster's clock, until new messages get the changed time. */
 const CLOCK_MS = 2000;
 const OTHERS = ['ada', 'jonas', 'priya', 'tomas', 'lena'];
+/** The room of the busy night whose alerts page Maya. */
+const ALERTS_ROOM = 'shop';
 
 /**
  * A step of the conversation: who enters which text in which room (by default #launch), or a number, which sets the
@@ -119,7 +121,7 @@ async function shootOnCall(browser: Browser, folder: string): Promise<void> {
     cluster.startAll();
     const port = await freePorts(1);
     await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);
-    const page = await openRoom(browser, port, (await busyNight(cluster, port)).maya, SIZES.web, 'shop');
+    const page = await openRoom(browser, port, (await busyNight(cluster, port)).maya, SIZES.web, ALERTS_ROOM);
     await page.getByRole('button', { name: /^On call/ }).dispatchEvent('click');
     await page.locator('.weeks').first().waitFor();
     writeFileSync(path.join(folder, 'web-on-call.webp'), await pictureOf(page));
@@ -139,7 +141,10 @@ async function openRoom(browser: Browser, port: number, maya: JsonClient, size: 
   const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
   const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
   await page.goto(`http://127.0.0.1:${port}/${hash}&room=${room}`);
-  for (const name of ['Join', 'Not now']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).dispatchEvent('click');
+  await press('Join');
+  // A room with firing alerts does not show the banner that offers notifications.
+  if (room !== ALERTS_ROOM) await press('Not now');
   await page.locator('.message').first().waitFor();
   return page;
 }

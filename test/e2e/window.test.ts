@@ -1,7 +1,6 @@
 /** The chat window on a real terminal, with a real cluster behind it whose servers die. */
 import { ChatWindow, F2 } from '../support/harness/chat-window';
 import { Cluster } from '../support/harness/cluster';
-import { allCellsOf } from '../unit/terminal/terminal';
 
 jest.setTimeout(240_000);
 
@@ -105,18 +104,13 @@ test('the window reports a lost majority at once, and posts typed meanwhile are 
   }
 });
 
-test('a row with emoji keeps its border in place on the emulated terminal, from which the pictures are made', async () => {
+test('a row with emoji leaves nothing behind on the emulated screen when a shorter text replaces it', async () => {
   cluster = await Cluster.start({ servers: 1 });
-  const alice = await at(cluster, 'alice', 24, 110);
-  alice.say('shipped 🎉 and 🚀 today');
-  // Wait for the last row, so that the screen is completely drawn.
-  await alice.until(/ {3}shipped .* today.*up to date/s);
-  const columnOfBorder = (text: string) => {
-    const row = alice.text.split('\n').findIndex((line) => line.includes(text));
-    return allCellsOf(alice.terminal)[row]?.findLastIndex((cell) => cell.startsWith('│'));
-  };
-  expect(columnOfBorder('has joined')).toBeGreaterThan(80);
-  expect(columnOfBorder('shipped')).toBe(columnOfBorder('has joined'));
+  const alice = await at(cluster, 'alice');
+  alice.say('🎉 🚀 shipped after a very long wait for a green build');
+  await alice.until(confirmed('alice', '🎉.*green build'));
+  alice.say('/edit done');
+  await alice.until(/ done \(edited\)$/m);
 });
 
 test(`PgUp scrolls back through all ${EARLIER} earlier messages, and shows each once`, async () => {

@@ -2,8 +2,9 @@
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
-import { Terminal } from '@xterm/headless';
+import type { Terminal } from '@xterm/headless';
 import { BIN, PATIENCE_MS } from './constants';
+import { openEmulator } from './emulator';
 
 export const F2 = '\u001bOQ';
 
@@ -42,7 +43,7 @@ export class ChatWindow {
   }: ChatWindowOptions) {
     const home = path.join(folder, `home-${nick}`);
     mkdirSync(home, { recursive: true });
-    this.terminal = new Terminal({ cols: columns, rows, allowProposedApi: true });
+    this.terminal = openEmulator({ cols: columns, rows });
     const before = preload ? ['--require', preload] : [];
     const command = config === undefined ? ['demo'] : ['chat', '--config', config];
     this.pty = spawn(process.execPath, [...before, program, ...command, '--nick', nick, ...flags], {

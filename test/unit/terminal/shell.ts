@@ -1,15 +1,14 @@
 /** An interactive shell on a pseudo-terminal, and what a person would see of it. */
 import { type IPty, spawn } from '@lydell/node-pty';
-import { Terminal } from '@xterm/headless';
+import { openEmulator } from '../../support/harness/emulator';
 import { allCellsOf } from './terminal';
 
 const DEADLINE_MS = 20_000;
 
 export class Shell {
-  private readonly terminal = new Terminal({
+  private readonly terminal = openEmulator({
     cols: 80,
     rows: 24,
-    allowProposedApi: true,
     windowOptions: { pushTitle: true, popTitle: true },
   });
   private readonly pty: IPty;
