@@ -25,8 +25,8 @@ const CTRL_O = '\u000f';
 const SIZE = { columns: 110, rows: 26 };
 /** Wide enough for a thread beside its room. */
 const THREAD_COLUMNS = 130;
-/** Enough rows for the critical alerts and the schedules, but not for the many warnings between them. */
-const ON_CALL_SIZE = { ...SIZE, rows: 18 };
+/** The fewest rows at which the On call screen shows the schedules' timelines. More rows would only add warnings. */
+const ON_CALL_SIZE = { ...SIZE, rows: 19 };
 /** How long ago the alerts on the On call screen began. */
 const ALERT_AGE_MS = 4 * 60_000;
 
