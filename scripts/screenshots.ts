@@ -123,7 +123,7 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   await cluster.signal(`server ${served}`, 'SIGKILL');
   await alice.until(/reconnected after/);
   // Take the picture when a new leader has been elected, and before the killed server has restarted.
-  await alice.until(/stops posting ─.*silent \d+ s.*up to date/s);
+  await alice.until(/stops posting ─(?=.*server \d leader).*silent \d+ s.*up to date/s);
   save('cluster', alice);
 }
 

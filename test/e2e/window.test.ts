@@ -104,13 +104,14 @@ test('the window reports a lost majority at once, and posts typed meanwhile are 
   }
 });
 
-test('a row with emoji leaves nothing behind on the emulated screen when a shorter text replaces it', async () => {
+test('a row with emoji that replaces a longer text leaves none of that text on the emulated screen', async () => {
   cluster = await Cluster.start({ servers: 1 });
-  const alice = await at(cluster, 'alice');
-  alice.say('🎉 🚀 shipped after a very long wait for a green build');
-  await alice.until(confirmed('alice', '🎉.*green build'));
-  alice.say('/edit done');
-  await alice.until(/ done \(edited\)$/m);
+  // With the members' pane beside it, the old text is overwritten with blanks, and not erased to the end of the row.
+  const alice = await at(cluster, 'alice', 24, 110);
+  alice.say('shipped after a very long wait for a green build');
+  await alice.until(/alice {3}shipped .* green build/);
+  alice.say('/edit 🎉 🚀 done');
+  await alice.until(/ done \(edited\) +│/);
 });
 
 test(`PgUp scrolls back through all ${EARLIER} earlier messages, and shows each once`, async () => {
