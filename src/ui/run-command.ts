@@ -380,7 +380,7 @@ function confirmationOf(model: ChatModel, command: ByName<Command>): string | Qu
     return `Synod's own problems now page ${command.group ? `@${command.group} in this room` : 'the admins'}`;
   if (command.type === 'set-alert-group')
     return `the alerts of ${command.nick} now page ${command.group ? `@${command.group}` : 'nobody'}`;
-  if (command.type === 'set-pager' || command.type === 'remove-pager') return queryOf('pagers');
+  if (['set-pager', 'confirm-pager', 'remove-pager'].includes(command.type)) return queryOf('pagers');
   if (command.type === 'allow-urgent') return queryOf('urgent-setting');
   if (command.type === 'set-heartbeat') return queryOf('alert-settings', { nick: command.nick });
   if (command.type === 'set-chat-retention')

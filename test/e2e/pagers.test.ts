@@ -55,6 +55,10 @@ async function createChat(settings: ClusterSettings, services: { [Name in keyof 
     expect(await ann.post({ type: 'set-pager', service, address })).toMatchObject({ type: 'ack' });
   }
 
+  async function enterCodeOf(title = ''): Promise<void> {
+    expect(await ann.post({ type: 'confirm-pager', code: title.split('code')[1] ?? '' })).toMatchObject({ type: 'ack' });
+  }
+
   /** Sends the request of a notification's button to one host, as the phone does once the chat's name leads there. */
   async function press(url: string | undefined, host: number): Promise<void> {
     const there = originOf(host) + new URL(url ?? '').pathname;
@@ -74,7 +78,7 @@ async function createChat(settings: ClusterSettings, services: { [Name in keyof 
     return path.basename((added as InvitedEvent).link ?? '');
   }
 
-  return { cluster, ann, originOf, startGateway, setPager, press, addWebhook };
+  return { cluster, ann, originOf, startGateway, setPager, enterCodeOf, press, addWebhook };
 }
 
 testWith(
@@ -96,7 +100,7 @@ testWith(
     const buttonOf = (event?: NtfyEvent) => event?.actions?.find(({ action }) => action === 'http')?.url;
     await chat.setPager('ntfy', 'ann');
     await until('the test page', () => ringsFor('Test').length > 0);
-    await chat.press(buttonOf(ringsFor('Test')[0]), 1);
+    await chat.enterCodeOf(ringsFor('Test')[0]?.title);
     const secret = await chat.addWebhook();
 
     const config = path.join(cluster.folder, 'alertmanager.yml');
@@ -176,6 +180,10 @@ test("Pushover and the webhook page while ntfy hangs, and an acknowledgement end
   );
   pushover.acknowledge();
   await Promise.all([chat.press(published()[0].actions[0].url, 1), chat.press(posted('test')[0]?.acknowledgeUrl, 1)]);
+  // A stranger could have pressed those buttons, so they have confirmed nothing.
+  expect(await ann.query('pagers', {})).toMatchObject(Array(3).fill({ awaitsCode: true }));
+  for (const title of [published()[0].title, pushover.messages[0]?.fields.title, posted('test')[0]?.page.title])
+    await chat.enterCodeOf(title);
   const secret = await chat.addWebhook();
 
   let abandoned = 0;
@@ -234,7 +242,7 @@ test('the doctor recommends a watchdog where a webhook pages, and a gateway then
   await chat.startGateway(1);
   await chat.setPager('webhook', '+15550100');
   await until('the test page', () => webhook.requests.length > 0);
-  await chat.press(JSON.parse(webhook.requests[0]?.body ?? '').acknowledgeUrl, 1);
+  await ann.post({ type: 'confirm-pager', code: JSON.parse(webhook.requests[0]?.body ?? '').code });
   await chat.addWebhook();
   expect(await doctor()).toContain('set watchdog.url');
 

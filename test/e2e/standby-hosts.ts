@@ -110,8 +110,8 @@ async function putOnCall(): Promise<void> {
   const status = async () => (await ann.query('pagers', {}))?.[0]?.status;
   await until('ntfy is offered', async () => (await status()) !== undefined);
   await ann.post({ type: 'set-pager', service: 'ntfy', address: 'ann' });
-  const { pathname } = new URL(buttonOf(await notification(0, 'Test')));
-  await until('the test page is acknowledged', async () => (await post(originOf(A) + pathname)).ok);
+  const code = (await notification(0, 'Test'))?.title?.split('code')[1] ?? '';
+  await ann.post({ type: 'confirm-pager', code });
   await until('the pager is confirmed', async () => (await status()) === 'ready');
   await ann.post({ type: 'join', room: 'lobby' });
   await ann.post({ type: 'set-group', group: 'oncall', nicks: ['ann'] });

@@ -9,10 +9,17 @@ import { until } from '../support/harness/until';
 import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say, sees, testPage } from './browser';
 
 let ntfy: Awaited<ReturnType<typeof startNtfy>>;
+let pushover: Pushover;
+
+async function pushoverCodeOf(nick: string): Promise<string> {
+  const find = () => pushover.messages.find(({ fields }) => fields.title?.startsWith(`Test page for ${nick}`));
+  await until(`the test page of ${nick}`, () => find() !== undefined);
+  return find()?.fields.title?.split('code ')[1] as string;
+}
 
 async function configure(): Promise<void> {
   ntfy = await startNtfy();
-  const pushover = await new Pushover().start();
+  pushover = await new Pushover().start();
   cluster.configure((written) =>
     Object.assign(written, { pagers: { ntfy: { url: ntfy.url }, pushover: { url: pushover.url } } }),
   );
@@ -46,7 +53,7 @@ testPage(
     await press(ann, 'Set up: Pushover');
     await sees(ann, /^Failing: .*not a valid user key/, 'dialog');
     await press(ann, 'Set up: ntfy');
-    await sees(ann, 'Waiting for you to acknowledge', 'dialog');
+    await sees(ann, 'Waiting for you to confirm', 'dialog');
     const topic = await ann.getByLabel('Your topic', { exact: true }).inputValue();
     expect(topic).toMatch(/^synod-[0-9a-f]{32}$/);
     const subscribe = await ann.getByRole('link', { name: 'Subscribe on this device' }).getAttribute('href');
@@ -72,6 +79,12 @@ testPage(
     await linkPage.close();
     await sees(ann, 'Ready', 'dialog');
     await inspect(ann, 'pager-ready');
+    await ann.getByLabel('Pushover: your user key').fill(Pushover.USER);
+    await press(ann, 'Set up: Pushover');
+    await ann.getByLabel('Pushover: code from the test page').fill(await pushoverCodeOf('ann'));
+    await inspect(ann, 'pager-code');
+    await press(ann, 'Confirm: Pushover');
+    await ann.getByLabel('Pushover: code from the test page').waitFor({ state: 'detached' });
 
     const bobsLink = await invite('bob');
     const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'bob', flags: [bobsLink] });
@@ -100,12 +113,13 @@ testPage(
 
     script.write(JSON.stringify({ type: 'command', text: '/devices token --full' }));
     const { token } = await script.until(({ type }) => type === 'invited', 'a token');
-    const setPager = async (body: object, key?: string) => {
+    const callApi = async (command: string, body: object, key?: string) => {
       const headers = { authorization: `Bearer ${token}`, ...(key && { 'idempotency-key': key }) };
-      const url = `http://127.0.0.1:${ports.web}/api/set-pager`;
+      const url = `http://127.0.0.1:${ports.web}/api/${command}`;
       const answer = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
       return (await answer.json()) as { position: number; address: string };
     };
+    const setPager = (body: object, key?: string) => callApi('set-pager', body, key);
     const first = await setPager({ service: 'ntfy' }, 'key');
     const { position, address } = first;
     expect(first).toMatchObject({ serverUrl: ntfy.url, subscribeUrl: expect.stringContaining(address) });
@@ -117,6 +131,10 @@ testPage(
     expect(await setPager({ service: 'pushover', address: ` ${Pushover.USER}\n` })).toMatchObject({
       service: 'pushover',
       address: Pushover.USER,
+      awaitsCode: true,
+    });
+    expect(await callApi('confirm-pager', { code: await pushoverCodeOf('tom') })).toEqual({
+      position: expect.any(Number),
     });
   },
   { closed: true, showsNotifications: true, programs: ['ntfy'], configure },

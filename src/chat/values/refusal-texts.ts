@@ -92,7 +92,7 @@ export const REFUSAL_TEXTS = {
   },
   archived: { archived: (room: string) => hinted(`#${room} is archived`, 'its moderators can /unarchive it') },
   'bad-code': {
-    'wrong-mail-code': () => 'that code is wrong, or older than an hour; enter the latest one, or ask for another',
+    'wrong-code': () => 'that code is wrong, or older than an hour; enter the latest one, or ask for another',
     'already-joined': (nick: string) =>
       `${nick} has already accepted the invitation, so it cannot be revoked; an admin can remove them`,
     'bad-terminal-code': () => 'enter the 12 letters and digits that your terminal shows',
@@ -264,9 +264,9 @@ export const REFUSAL_TEXTS = {
     'too-many-pager-setups-in-all': () =>
       'the chat has sent too many test pages in a week; ask an admin, or try again later',
     'pager-never-answers': (max: number) =>
-      `that address has not acknowledged ${max} test pages, so it gets no more this week; check it, or use another`,
+      `nobody has confirmed ${max} test pages to that address, so it gets no more this week; check it, or use another`,
     'too-many-unanswered-calls': (max: number) =>
-      `${max} of your test pages to phone numbers were not acknowledged this week; use another service, or wait`,
+      `${max} of your test pages to phone numbers were not confirmed this week; use another service, or wait`,
     'too-many-tests': (max: number) => `you have sent ${max} test notifications in an hour; try again later`,
     'too-many-test-alerts': (max: number) =>
       `you have sent ${max} urgent messages and test alerts in an hour; try again later`,

@@ -13,10 +13,10 @@ const POLL_MS = 100;
 export class Phone {
   /** The last page, unless it is over. */
   page: { readonly title: string; readonly text: string } | undefined;
-  private testLink = '';
+  private code = '';
   private readonly server = createServer(async (request, response) => {
-    const { type, page, acknowledgeUrl } = Object(await json(request).catch(() => {}));
-    if (type === 'test') this.testLink = acknowledgeUrl;
+    const { type, page, code } = Object(await json(request).catch(() => {}));
+    if (type === 'test') this.code = code;
     this.page = type === 'page' ? page : undefined;
     response.end();
   });
@@ -26,10 +26,11 @@ export class Phone {
     this.server.listen(port, '127.0.0.1').unref();
   }
 
-  /** Makes this phone the user's pager once the gateway offers the webhook, and acknowledges its test page. */
+  /** Makes this phone the user's pager once the gateway offers the webhook, and confirms it with the code of its test page. */
   async setUp({ session, done }: UserSession): Promise<void> {
     while (!(await session.query('pagers', {}))?.length) await sleep(POLL_MS);
     await done(session.post({ type: 'set-pager', service: 'webhook', address: 'demo' }));
-    while (!(await fetch(this.testLink, { method: 'POST' }).catch(() => {}))?.ok) await sleep(POLL_MS);
+    while (!this.code) await sleep(POLL_MS);
+    await done(session.post({ type: 'confirm-pager', code: this.code }));
   }
 }

@@ -96,9 +96,10 @@ export const SETTINGS: readonly CommandEntry[] = [
   {
     name: 'pager',
     usage: '[SERVICE] [VALUE]',
-    help: 'list, add or (VALUE off) remove the pagers that ring your silenced phone',
+    help: 'list, add or (VALUE off) remove your pagers; /pager CODE confirms one',
     action: (name, address) => {
       if (name === '') return queryRows('pagers');
+      if (/^\d/.test(name)) return post({ type: 'confirm-pager', code: name + address });
       const service = PAGER_SERVICE_NAMES.find((one) => one === name.toLowerCase());
       if (!service) return needs('pager', `one of ${PAGER_SERVICE_NAMES.join(', ')}`);
       if (/^(off|remove)$/i.test(address)) return post({ type: 'remove-pager', service });

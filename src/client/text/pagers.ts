@@ -11,7 +11,7 @@ export const NO_PAGER_SERVICE =
 const STATES: Readonly<Record<PagerRow['status'], string>> = {
   none: 'Not set up',
   testing: 'Sending the test page…',
-  unconfirmed: 'Waiting for you to acknowledge the test page',
+  unconfirmed: 'Waiting for you to confirm the test page',
   ready: 'Ready',
   failing: 'Failing',
 };
@@ -20,10 +20,11 @@ export function formatPagerState({ status, problem }: PagerRow): string {
   return problem ? `${STATES[status]}: ${problem}` : STATES[status];
 }
 
-/** What a person must do on their phone to confirm a new pager. */
-export function howToConfirm({ service }: PagerRow, hasQrCode: boolean): string {
+/** What a person must do to confirm a new pager. */
+export function howToConfirm({ service, awaitsCode }: PagerRow, hasQrCode: boolean): string {
   const { title, addressName, canMakeUpAddress } = PAGER_SERVICES[service];
-  if (!canMakeUpAddress) return 'Acknowledge the test page on your phone within an hour.';
-  const scan = hasQrCode ? ', or scan the code' : '';
-  return `Subscribe to this ${addressName} in the ${title} app${scan}. Then acknowledge the test page there, within an hour.`;
+  if (!canMakeUpAddress) return 'Enter the code from the test page within an hour.';
+  const scan = hasQrCode ? ', or scan the QR code' : '';
+  const step = awaitsCode ? 'enter the code from the test page' : 'acknowledge the test page there';
+  return `Subscribe to this ${addressName} in the ${title} app${scan}. Then ${step}, within an hour.`;
 }

@@ -27,7 +27,7 @@ export interface Notification extends Omit<DueNotification, 'page'> {
   readonly page?: PageContent | undefined;
   /** A sentence that says why this person is paged. `page.text` has it too, but Web Push builds its text from the message. */
   readonly reason?: string | undefined;
-  /** The secret code of a `code` or an `invitation`. */
+  /** The secret code of a `code`, of an `invitation`, or of a new pager's test. */
   readonly code?: string;
 }
 

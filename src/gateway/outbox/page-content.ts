@@ -24,7 +24,7 @@ type Wording = Pick<PageContent, 'title' | 'links'> & { readonly lines: readonly
  * @returns undefined if the notification has no message
  */
 export function pageContentOf(
-  { kind, nick, messages }: DueNotification,
+  { kind, nick, messages, code = '' }: DueNotification & { readonly code?: string },
   facts: PageFacts,
   chatUrl: string,
   acknowledgeUrl: string,
@@ -33,7 +33,7 @@ export function pageContentOf(
   if (message?.type !== 'message') return undefined;
   const note = noteOf({ ...message, urgent: false }, nick);
   const { title, lines, links } =
-    kind === 'test' ? wordTest(nick, new URL(chatUrl).host) : wordPage(message, note.title, facts);
+    kind === 'test' ? wordTest(nick, new URL(chatUrl).host, code) : wordPage(message, note.title, facts);
   const text = lines
     .map((line) => oneLine(line, MAX_UNITS.line))
     .filter(Boolean)
@@ -52,13 +52,15 @@ function oneLine(text: string, units: number): string {
   return clipped(sanitizeLine(text.replace(/\s+/g, ' ')).trim(), units);
 }
 
-/** The address may be a stranger's, who must not take the button for the way to stop the pages. */
-function wordTest(nick: string, host: string): Wording {
+/** The address may be a stranger's. The code is in the title, because a call or an SMS may carry nothing else. */
+function wordTest(nick: string, host: string, code: string): Wording {
+  const step = code ? `Enter the code ${code} in the chat` : 'Acknowledge this test';
   const lines = [
-    `Acknowledge this test, and the pages of ${nick} at ${host} will ring this phone.`,
+    `${step}, and the pages of ${nick} at ${host} will ring this phone.`,
     `If you are not ${nick}, ignore it. It stops by itself.`,
   ];
-  return { title: `Test page for ${nick}`, lines, links: [] };
+  const suffix = code && `, code ${code}`;
+  return { title: clipped(`Test page for ${nick}`, MAX_UNITS.title - suffix.length) + suffix, lines, links: [] };
 }
 
 /** @param origin the sender and the room, as in `ann in #ops` */

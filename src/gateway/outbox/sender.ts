@@ -53,6 +53,8 @@ const CLOSE_TIMEOUT_MS = 1000;
 const WARN_MS = 60_000;
 /** After a server has refused the poll of 0.6.0, the gateway polls and reports as 0.5.0 does for this long. */
 const OLD_PROTOCOL_MS = 10_000;
+/** A member who guesses at the highest allowed rate, for the hour in which a new pager waits, has a chance below 1 %. */
+const PAGER_CODE_DIGITS = 9;
 
 export class OutboxSender {
   /** Whether anybody may have a contact method. True until the first poll says otherwise. */
@@ -251,17 +253,17 @@ export class OutboxSender {
 
   private async send(session: ChatSession, due: DueNotification, signal: AbortSignal): Promise<Outcome> {
     const { derive, channels, chatUrl, pageLinkOf } = this.options;
-    const { id, kind, address, channel } = due;
+    const { id, kind, channel } = due;
     if (due.page?.isTrusted === false && channels[channel]?.isLowOnQuota?.())
       return { result: 'skipped', detail: "the rest of the service's quota is kept for alerts" };
-    const length = kind === 'invitation' ? SECRET_CHARS.link : kind === 'code' ? SECRET_CHARS.mailCode : 0;
-    const code = length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
-    if (code && (await session.post({ type: 'mail-code', id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;
+    const code = codeOf(due, derive);
+    const type = channel === 'mail' ? 'mail-code' : 'pager-code';
+    if (code && (await session.post({ type, id, hash: hashOfCode(code) })).type !== 'ack') return SKIPPED;
     const { position, time } = due.sent[0] ?? due.ended[0] ?? {};
     const pageId = pageIdOf(derive(`page ${id} ${position}`));
     const stepId = `${pageId}-${time}${kind === 'dismissal' ? '-over' : ''}`;
     try {
-      const page = due.page && pageContentOf(due, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
+      const page = due.page && pageContentOf({ ...due, code }, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
       return await (channels[channel] as Channel).send(
         { ...due, pageId, stepId, page, reason: due.page?.reason, code },
         signal,
@@ -279,6 +281,18 @@ export class OutboxSender {
     if (hasFailed && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a ${CHANNELS[channel].noun} for ${invitation?.nick ?? nick} was not sent: ${outcome.detail}`);
   }
+}
+
+/** The secret code that a notification must carry; '' if it needs none. */
+function codeOf({ id, kind, address, page }: DueNotification, derive: SenderOptions['derive']): string {
+  if (page?.needsCode) {
+    // A pager's code has only digits, because a telephone call may read it out.
+    const bytes = derive(`pager ${page.log} ${id} ${address}`).subarray(0, PAGER_CODE_DIGITS);
+    const digits = Array.from(bytes, (byte) => byte % 10).join('');
+    return digits.replace(/.{3}(?=.)/g, '$& ');
+  }
+  const length = kind === 'invitation' ? SECRET_CHARS.link : kind === 'code' ? SECRET_CHARS.mailCode : 0;
+  return length > 0 ? codeOfBytes(derive(`letter ${id} ${address}`).subarray(0, length)) : '';
 }
 
 function reportOf({ channel, id, sent, ended, page }: DueNotification, outcome: Outcome): CommandOf<'report-attempt'> {

@@ -39,6 +39,8 @@ const PageFacts = record({
   /** Whether it is a page of Synod itself or of a trusted webhook, and whether it is a test. */
   isTrusted: flag,
   isTest: flag,
+  /** Whether it is the test of a new pager that only a code can confirm. */
+  needsCode: flag,
   /** Why this person is paged. */
   reason: text,
   /** Since when an alert fires, in the recipient's time zone; '' for other messages. */

@@ -2,6 +2,7 @@
 
 import { byUrgency } from '../../chat/features/on-call/decision';
 import { type PagedAs, whyPaged } from '../../chat/features/on-call/escalation';
+import { awaitsCode } from '../../chat/features/outbox/pager-state';
 import { isTrustedPage } from '../../chat/features/outbox/queue';
 import { Settings } from '../../chat/features/settings/settings';
 import { formatZonedTime } from '../../chat/features/settings/zoned-time';
@@ -82,6 +83,7 @@ export function pageFactsOf(
     log: chat.logId,
     isTrusted: isTrustedPage(chat, { ...run, isShown: false }),
     isTest: !escalationOf(chat, person, run),
+    needsCode: awaitsCode(chat, method),
     reason: reasonFor(chat, chat.people.get(person) as Person, run, time),
     since: alert ? formatSince(alert.since, time, chat.table(Settings).of(person).timeZone) : '',
     others: withTexts ? others : others.replace(/, also .*/s, ''),

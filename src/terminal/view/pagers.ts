@@ -47,6 +47,7 @@ function stepsOf(pager: PagerRow, hasQrCode: boolean): readonly string[] {
   return [
     ...(warning ? [warning] : []),
     ...(isConfirmed ? [] : [howToConfirm(pager, hasQrCode)]),
+    ...(pager.awaitsCode ? ['/pager CODE confirms it.'] : []),
     ...(serverUrl ? [`server: ${serverUrl}`] : []),
     ...(address ? [`${addressName}: ${address}`] : []),
     phoneSetting,

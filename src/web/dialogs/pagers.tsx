@@ -80,6 +80,16 @@ function Pager({ pager, isInUse }: { pager: PagerRow; isInUse: boolean }) {
       <div class="pager-steps">
         {warning && <p>{warning}</p>}
         {!isConfirmed && <p>{howToConfirm(pager, subscribeUrl !== undefined)}</p>}
+        {pager.awaitsCode && (
+          <Form
+            label="Confirm"
+            of={title}
+            look="primary"
+            action={(value) => requests.post({ type: 'confirm-pager', code: value('code') })}
+          >
+            <Field label={`${title}: code from the test page`} name="code" autocomplete="one-time-code" required />
+          </Form>
+        )}
         {!isConfirmed && subscribeUrl && <QrCode text={subscribeUrl} />}
         {!isConfirmed && subscribeUrl && <a href={subscribeUrl}>Subscribe on this device</a>}
         {serverUrl && <Copyable name="Server" text={serverUrl} />}

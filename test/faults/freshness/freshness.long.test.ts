@@ -48,6 +48,7 @@ const NEVER_APPLIED: Readonly<Record<string, string>> = {
   'remove-device': 'each person has only one device',
   'resume-device': 'nobody is suspended',
   'set-pager': 'no gateway offers a pager service',
+  'confirm-pager': 'no gateway offers a pager service',
   'test-notifications': 'no device gets pushes',
 };
 

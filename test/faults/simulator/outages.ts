@@ -100,7 +100,7 @@ export class Outages {
       await this.post(ON_CALL, { type: 'set-pager', service, address: service.padEnd(30, 'x') });
       const test = () => this.ofOutbox.find(({ attempt }) => attempt.notification.channel === service)?.attempt;
       await this.expect(`the test of ${service}`, ON_TIME_MS, () => !!test());
-      await this.confirm(test() as Attempt);
+      await this.post(ON_CALL, { type: 'confirm-pager', code: test()?.notification.code ?? '' });
     }
     const isListed = ({ saved }: StandbyHost) => saved?.list.people[0]?.methods.length === CHANNELS.length;
     await this.expect('a list with all contact methods', 2 * ON_TIME_MS, () => hosts.every(isListed));
@@ -294,11 +294,6 @@ export class Outages {
       if (severity === 'critical') this.refused.add(title);
     });
     return title;
-  }
-
-  private async confirm(test: Attempt): Promise<void> {
-    if (test.notification.channel === 'pushover') this.services.pushover.acknowledgeInApp(test);
-    else await this.acknowledge(test);
   }
 
   private acknowledge({ notification }: Attempt): Promise<void> {

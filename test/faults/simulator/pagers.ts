@@ -115,7 +115,7 @@ export class Pagers {
     for (const pager of confirmed) this.answer(this.lastTo(pager) as Attempt);
     const rows = () => cluster.checks.chat.table(PagerRows).rows();
     const isConfirmed = () => rows().filter((one) => !one.unconfirmedUntil).length === confirmed.length;
-    await this.settle('the test pages were acknowledged', POLLED_MS, isConfirmed);
+    await this.settle('the pagers were confirmed', POLLED_MS, isConfirmed);
     for (const pager of confirmed) pager.state = 'confirmed';
     this.posts = 0;
   }
@@ -306,9 +306,9 @@ export class Pagers {
     return this.settle('an acknowledgement', ON_TIME_MS, () => this.model.open.length === 0, channels);
   }
 
-  /** Acknowledges a page or a test where it has arrived. Pushover's notifications have no link. */
+  /** Acknowledges a page or a test where it has arrived, and enters its code. Pushover's notifications have no link. */
   private answer(attempt: Attempt): void {
-    const { kind, channel, address, nick, page, pageId } = attempt.notification;
+    const { kind, channel, address, nick, page, pageId, code } = attempt.notification;
     const { model, services } = this;
     if (channel === 'web-push' || (channel === 'pushover' && services.pushover.ringing.get(pageId) !== attempt)) return;
     const isNew = kind === 'test' && model.addresses.get(address)?.state === 'unconfirmed';
@@ -320,6 +320,7 @@ export class Pagers {
         (one.address === address || one.state === 'confirmed')
       )
         one.state = 'uncertain';
+    if (code) void this.post(nick, { type: 'confirm-pager', code });
     if (channel === 'pushover') return this.acknowledgeInApp(attempt);
     const reference: PageReference = JSON.parse(decodeURIComponent(page?.acknowledgeUrl.split('/').at(-1) ?? ''));
     const gateway = this.one(this.cluster.gateways);

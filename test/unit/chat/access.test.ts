@@ -20,8 +20,9 @@ import { FEATURES } from '../../../src/chat/api/features';
 import { answerQuery, problemIn, QUERIES as QUERY_KINDS, type QueryKind, queryOf } from '../../../src/chat/api/queries';
 import { Heartbeats } from '../../../src/chat/features/alerts/heartbeats';
 import { Files } from '../../../src/chat/features/files/uploads';
-import { PushSender } from '../../../src/chat/features/outbox/contact-methods';
+import { addContactMethod, PushSender } from '../../../src/chat/features/outbox/contact-methods';
 import { MailService, setMailMethod, TransactionalMails } from '../../../src/chat/features/outbox/mail-state';
+import { Pagers } from '../../../src/chat/features/outbox/pager-state';
 import { ChannelOffers } from '../../../src/chat/features/outbox/senders';
 import type { ChatMachine } from '../../../src/chat/machine';
 import { UrgentMessages } from '../../../src/chat/rules/escalations';
@@ -182,6 +183,8 @@ const COMMANDS = `
   set-pager          yes    yes    yes    yes    .      .      .      .      .      .      .      .
   remove-pager       yes    yes    yes    yes    yes    yes    .      .      .      .      .      .
   acknowledge-page   .      .      .      .      .      .      .      .      .      .      .      .
+  pager-code         .      .      .      .      .      .      .      .      .      .      .      .
+  confirm-pager      yes    yes    yes    yes    .      .      .      .      .      .      .      .
   report-gap         .      .      .      .      .      .      .      .      .      .      .      .
   send-mail          .      .      .      .      .      .      .      .      .      .      .      .
   mail-code          .      .      .      .      .      .      .      .      .      .      .      .
@@ -670,6 +673,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'test-notifications' },
     { type: 'set-pager', service: 'ntfy', address: 'topic' },
     { type: 'remove-pager', service: 'ntfy' },
+    { type: 'pager-code', id: 1, hash: hash.code },
+    { type: 'confirm-pager', code: 'paged' },
     { type: 'acknowledge-page', method: 1, room: 1, index: 1, revision: 0 },
     { type: 'report-gap', host: 'a', author: 0, from: 0, to: 0, refused: [], total: 0, hasMoreUnanswered: false },
     { type: 'send-mail', problem: '' },
@@ -733,6 +738,9 @@ function addMail(state: ChatMachine, round: number, by: string): void {
   state.table(ChannelOffers).put({ channel: 'ntfy', session, problem: '', number: 1 });
   if (!['admin', 'member', 'guest'].includes(role)) return;
   setMailMethod(state, by, 'old@example.org', 0);
+  const { number: method } = addContactMethod(state, by, 'webhook', '+15550100');
+  const pager = { method, person: by, service: 'webhook', setBy: 0, setAt: 0, refusal: '', receipts: [] } as const;
+  state.table(Pagers).put({ ...pager, unconfirmedUntil: state.monotonicTime + 1000, codeHash: code('paged') });
   const letter = { id: 1, by, at: state.monotonicTime, to: 'new@example.org', invitation: 0, room: '' };
   state.table(TransactionalMails).put({ ...letter, status: 'accepted', problem: '', hash: code('mailed') });
 }

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import type { AnswerCommand, Command, Entry, Open } from '../../../src/chat/api/commands';
 import { auditedMessages } from '../../../src/chat/features/accounts/people';
 import { Contacts, channelOf, methodNumbered } from '../../../src/chat/features/outbox/contact-methods';
+import { Pagers } from '../../../src/chat/features/outbox/pager-state';
 import { TransactionalMails } from '../../../src/chat/features/outbox/mail-state';
 import { Locks } from '../../../src/chat/features/programs/locks';
 import { DELETERS, INVITERS } from '../../../src/chat/state/permissions';
@@ -291,6 +292,7 @@ export function fitted(state: ChatState, session: SessionId, command: Command): 
     const sent = method?.notifications.slice(0, 1).map(({ position, time }) => ({ position, time })) ?? [];
     return method ? { ...command, channel: channelOf(method), id: method.number, sent } : command;
   }
+  if (command.type === 'pager-code') return { ...command, id: state.table(Pagers).rows().at(-1)?.method ?? 0 };
   if (command.type === 'mail-code' || command.type === 'mailed') {
     const letters = state.table(TransactionalMails).find('status', 'waiting');
     return { ...command, id: [...letters.map((one) => one.id).sort(), ...numbers][command.id] ?? 0 };

@@ -30,6 +30,7 @@ export const mailCommands = fc.constantFrom<Command>(
   { type: 'invite-by-mail', nick: 'eve', email: 'eve@example.org' },
   { type: 'test-notifications' },
   { type: 'set-pager', service: 'ntfy', address: 'topic' },
+  { type: 'confirm-pager', code: 'paged' },
   { type: 'remove-pager', service: 'ntfy' },
 );
 
@@ -81,6 +82,7 @@ export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
       },
     ),
   }),
+  fc.constant<Command>({ type: 'pager-code', id: 0, hash: hashOfCode('paged') }),
   fc.constant<Command>({ type: 'mail-code', id: 0, hash: hashOfCode('mailed') }),
   fc.record({
     type: fc.constant('mailed' as const),

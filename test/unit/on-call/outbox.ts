@@ -1,6 +1,7 @@
 /** Acts as the server and the gateway of an outbox for a `World`, so that tests can see what each channel is given. */
 
 import type { CommandOf } from '../../../src/chat/api/commands';
+import { hashOfCode } from '../../../src/chat/values/codes';
 import { type AttemptResult, CHANNEL_NAMES, type ChannelName } from '../../../src/chat/values/outbox';
 import type { PagerService } from '../../../src/chat/values/pager-services';
 import { pageContentOf } from '../../../src/gateway/outbox/page-content';
@@ -13,6 +14,8 @@ import type { World } from '../chat/world';
 import { must, staffed } from './staffed';
 
 export const ADDRESSES = { ntfy: 'topic', pushover: 'u'.repeat(30), webhook: '+15550100' } as const;
+
+export const MADE_UP_TOPIC = `synod-${'ab'.repeat(16)}`;
 
 export const offer = (channel: ChannelName, problem = ''): CommandOf<'offer-channel'> => ({
   type: 'offer-channel',
@@ -47,10 +50,16 @@ export function reportOf(due: DueNotification, result: AttemptResult = 'accepted
   return { type: 'report-attempt', channel, id, result, detail: `answers ${result}`, sent, ended, receipt };
 }
 
+/** The code that the gateway of these tests puts into a test page; '' if it needs none. */
+export const codeOf = (due: DueNotification | undefined) => (due?.page?.needsCode ? `123 ${due.id}` : '');
+
 /** Reports one attempt for each notification of a channel that is due. @returns these notifications */
 export function sendBy(world: World, channel: ChannelName, result?: AttemptResult): readonly DueNotification[] {
   const due = dueBy(world, channel);
-  for (const one of due) must(world, GATEWAY, reportOf(one, result));
+  for (const one of due) {
+    if (codeOf(one)) must(world, GATEWAY, { type: 'pager-code', id: one.id, hash: hashOfCode(codeOf(one)) });
+    must(world, GATEWAY, reportOf(one, result));
+  }
   return due;
 }
 
@@ -63,14 +72,17 @@ export function linkOf(due: DueNotification | undefined): CommandOf<'acknowledge
   return { type: 'acknowledge-page', method, room, index, revision, log };
 }
 
+/** The command with which a person enters the code of a test page. */
+export const confirming = (due: DueNotification | undefined) => ({ type: 'confirm-pager', code: codeOf(due) }) as const;
+
 export function contentOf(due: DueNotification | undefined) {
-  return due?.page && pageContentOf(due, due.page, 'https://chat.example.org/', 'https://chat.example.org/ack/TOKEN');
+  return due?.page && pageContentOf({ ...due, code: codeOf(due) }, due.page, 'https://chat.example.org/', 'https://chat.example.org/ack/TOKEN');
 }
 
-/** Sets up a pager, acknowledges its test page, and lets that be withdrawn. */
+/** Sets up a pager, enters the code of its test page, and lets that be withdrawn. */
 export function addPager(world: World, session: string, service: PagerService = 'ntfy', address?: string): World {
   must(world, session, setPager(service, address));
-  must(world, GATEWAY, linkOf(sendBy(world, service).at(-1)));
+  must(world, session, confirming(sendBy(world, service).at(-1)));
   sendBy(world, service);
   return world;
 }

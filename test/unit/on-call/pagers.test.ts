@@ -8,16 +8,18 @@ import { PagerRings, Pagers } from '../../../src/chat/features/outbox/pager-stat
 import { senderOf } from '../../../src/chat/features/outbox/senders';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../../src/chat/values/limits';
+import { PAGER_SERVICE_NAMES } from '../../../src/chat/values/pager-services';
 import { keyFor } from '../../support/people';
 import { pass } from '../chat/monitor';
 import { CAROL, DAVE, GATEWAY, post, setFallback, setGroup } from '../chat/on-call';
 import { runQuery } from '../chat/queries';
 import { endpointOf } from '../chat/subscribing';
 import { ALICE, BOB, code, id, restored, type World } from '../chat/world';
-import { addPager, contentOf, dueBy, linkOf, listed, offer, reportOf, sendBy, setPager, withChannels } from './outbox';
+import { ADDRESSES, addPager, confirming, MADE_UP_TOPIC, contentOf, dueBy, linkOf, listed, offer, reportOf, sendBy, setPager, withChannels } from './outbox';
 import { answerTo, fire, must, noticesTo, pages, staffed } from './staffed';
 
 const CRITICAL = { key: 'database', severity: 'critical' } as const;
+const WRONG_CODE = expect.stringContaining('code is wrong');
 const urgent = (text: string): Command => ({ type: 'say', room: 'ops', text, kind: 'urgent' });
 const pagersOf = ({ state }: World, session = BOB) =>
   runQuery(state, keyFor(session), 'pagers')?.flatMap(({ status, address }) => (address ? `${address} ${status}` : []));
@@ -32,7 +34,7 @@ function paged(service?: Parameters<typeof addPager>[2]) {
 }
 
 describe('a new pager', () => {
-  test('gets one test page and nothing else, and counts as reachable only once that is acknowledged', () => {
+  test('gets one test page and nothing else, and counts as reachable only once it is confirmed', () => {
     const world = withChannels();
     must(world, BOB, setPager());
     expect(pagersOf(world)).toEqual(['topic testing']);
@@ -42,19 +44,58 @@ describe('a new pager', () => {
     must(world, BOB, { type: 'test-notifications' });
     expect([dueBy(world, 'ntfy'), pagersOf(world), reachedBy(world)]).toEqual([[], ['topic unconfirmed'], ['push']]);
 
-    must(world, GATEWAY, linkOf(testPage));
+    must(world, BOB, confirming(testPage));
     expect([pagersOf(world), reachedBy(world)]).toEqual([['topic ready'], ['push', 'ntfy']]);
     expect(listed(sendBy(world, 'ntfy'))).toEqual(['dismissal to bob']);
     pass(world, 5 * MINUTE_MS);
     expect(listed(sendBy(world, 'ntfy'))).toEqual(['page to bob']);
   });
 
-  test('is removed after an hour without an acknowledgement, and its link then confirms nothing', () => {
+  test.each(PAGER_SERVICE_NAMES)(
+    'of %s is not confirmed by a stranger who acknowledges the test page, and the earlier pager goes on ringing',
+    (service) => {
+      const world = addPager(withChannels(), BOB, service);
+      const mistyped = `${ADDRESSES[service].slice(0, -1)}7`;
+      must(world, BOB, setPager(service, mistyped));
+      const link = linkOf(sendBy(world, service)[0]);
+      must(world, GATEWAY, link, { ...link, inApp: true });
+      fire(world, CRITICAL);
+      expect(sendBy(world, service).map(({ address }) => address)).toEqual([ADDRESSES[service]]);
+      expect(pagersOf(world)).toContain(`${mistyped} unconfirmed`);
+    },
+  );
+
+  test('is confirmed only by its own person, with the code of its latest test page, and only once', () => {
+    const world = withChannels();
+    must(world, BOB, setPager('webhook'));
+    expect(answerTo(world, BOB, { type: 'confirm-pager', code: '' })).toContain('code is wrong');
+    const [earlier] = sendBy(world, 'webhook');
+    must(world, BOB, setPager('webhook'));
+    const [latest] = sendBy(world, 'webhook');
+    expect(contentOf(latest)?.title).toBe(`Test page for bob, code ${confirming(latest).code}`);
+    expect([
+      answerTo(world, CAROL, confirming(latest)),
+      answerTo(world, BOB, confirming(earlier)),
+      answerTo(world, BOB, confirming(latest)),
+      answerTo(world, BOB, confirming(latest)),
+    ]).toEqual([WRONG_CODE, WRONG_CODE, 'ok', WRONG_CODE]);
+  });
+
+  test('with a made-up topic gets no code, and is confirmed by acknowledging its test page', () => {
+    const world = withChannels();
+    must(world, BOB, setPager('ntfy', MADE_UP_TOPIC));
+    const [testPage] = sendBy(world, 'ntfy');
+    must(world, GATEWAY, linkOf(testPage));
+    expect([contentOf(testPage)?.title, pagersOf(world)]).toEqual(['Test page for bob', [`${MADE_UP_TOPIC} ready`]]);
+  });
+
+  test('is removed after an hour without a confirmation, and its code and its link then confirm nothing', () => {
     const world = withChannels();
     must(world, BOB, setPager());
     const [testPage] = sendBy(world, 'ntfy');
     pass(world, HOUR_MS + 2 * MINUTE_MS);
     expect(answerTo(world, GATEWAY, linkOf(testPage))).toContain('no longer');
+    expect(answerTo(world, BOB, confirming(testPage))).toEqual(WRONG_CODE);
     expect(pagersOf(world)).toEqual([]);
   });
 
@@ -64,7 +105,7 @@ describe('a new pager', () => {
     const [testPage] = sendBy(world, 'ntfy');
     fire(world, CRITICAL);
     expect(sendBy(world, 'ntfy').map(({ address }) => address)).toEqual(['topic']);
-    must(world, GATEWAY, linkOf(testPage));
+    must(world, BOB, confirming(testPage));
     expect(pagersOf(world)).toEqual(['second ready']);
   });
 
@@ -99,7 +140,7 @@ describe('a new pager', () => {
     must(world, BOB, { type: 'invite', code: code('phone') });
     world.open(id(0xb2), '', { code: code('phone') });
     must(world, BOB, setPager());
-    const confirmed = must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+    const confirmed = must(world, BOB, confirming(sendBy(world, 'ntfy')[0]));
     expect(noticesTo(BOB, confirmed).at(-1)).toContain('Your pager (ntfy) was set with your');
     expect(noticesTo(BOB, must(world, BOB, { type: 'remove-pager', service: 'ntfy' }))[0]).toContain('was removed');
   });
@@ -107,13 +148,14 @@ describe('a new pager', () => {
 
 test.each([
   ['alerts', true],
-  [`synod-${'ab'.repeat(16)}`, false],
+  [MADE_UP_TOPIC, false],
 ])('for the topic %s, the first notice and the security notice warn that it can be guessed: %s', (topic, warns) => {
   const world = withChannels();
   must(world, BOB, { type: 'invite', code: code('phone') });
   world.open(id(0xb2), '', { code: code('phone') });
   const added = must(world, BOB, setPager('ntfy', topic));
-  const confirmed = must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+  const [testPage] = sendBy(world, 'ntfy');
+  const confirmed = warns ? must(world, BOB, confirming(testPage)) : must(world, GATEWAY, linkOf(testPage));
   const notices = [added, confirmed].map((done) => noticesTo(BOB, done).at(-1));
   expect(notices.map((one) => one?.includes('can read and acknowledge your pages'))).toEqual([warns, warns]);
 });
@@ -134,12 +176,12 @@ describe("a stranger's address", () => {
     const spellings = ['+15550100', '0015550100', '1-555-0100', '+1.555.0100', '15550100'];
     for (const [at, address] of spellings.entries()) must(world, at % 2 ? CAROL : BOB, setPager('webhook', address));
     world.sweep(6 * DAY_MS);
-    expect(answerTo(world, DAVE, setPager('webhook'))).toContain('has not acknowledged 5 test pages');
+    expect(answerTo(world, DAVE, setPager('webhook'))).toContain('nobody has confirmed 5 test pages');
     world.sweep(2 * DAY_MS);
     expect(answerTo(world, DAVE, setPager('webhook'))).toBe('ok');
   });
 
-  test('one person can ring at most ten addresses in a day, even if each test page is acknowledged', () => {
+  test('one person can ring at most ten addresses in a day, even if each is confirmed', () => {
     const world = withChannels();
     for (let count = 0; count < PAGER_SETUPS.ofOnePerDay; count += 1) addPager(world, BOB);
     expect(answerTo(world, BOB, setPager('ntfy', 'another'))).toContain('10 times in a day');
@@ -166,7 +208,7 @@ describe('a pager is removed', () => {
   test('by its successor, and is then told that its page is over, while the repetitions go to the successor', () => {
     const { world } = paged();
     must(world, BOB, setPager('ntfy', 'second'));
-    must(world, GATEWAY, linkOf(sendBy(world, 'ntfy')[0]));
+    must(world, BOB, confirming(sendBy(world, 'ntfy')[0]));
     const sent = () => sendBy(world, 'ntfy').map(({ kind, address }) => `${kind} to ${address}`);
     expect([sent(), pagersOf(world)]).toEqual([['dismissal to topic', 'dismissal to second'], ['second ready']]);
     pass(world, 5 * MINUTE_MS);
@@ -183,7 +225,7 @@ describe('a pager is removed', () => {
   test('again and again while its service is down, and only the latest few wait for their dismissals', () => {
     const world = withChannels();
     for (let count = 0; count < PAGER_SETUPS.ofOnePerDay; count += 1) {
-      must(world, BOB, setPager('ntfy', `topic${count}`));
+      must(world, BOB, setPager('ntfy', MADE_UP_TOPIC.slice(0, -1) + count));
       const [{ method, test } = {}] = world.state.table(Pagers).rows().slice(-1);
       const room = world.state.roomsByKey.get(conversationKey(keyFor(BOB), keyFor(BOB)))?.id ?? 0;
       must(world, GATEWAY, {
@@ -416,7 +458,7 @@ test('a link from before a restore does not acknowledge the alert that has its p
 test("one member cannot use up the test pages of a colleague's address, and a test that was not sent does not count", () => {
   const world = withChannels();
   const answers = [1, 2, 3, 4].map(() => answerTo(world, CAROL, setPager('webhook')));
-  expect(answers).toEqual(['ok', 'ok', 'ok', expect.stringContaining('has not acknowledged')]);
+  expect(answers).toEqual(['ok', 'ok', 'ok', expect.stringContaining('nobody has confirmed')]);
   must(world, CAROL, { type: 'remove-pager', service: 'webhook' });
   for (const result of ['rejected', 'unavailable', 'rejected', 'rejected', 'accepted'] as const) {
     must(world, BOB, setPager('webhook'));

@@ -1,5 +1,6 @@
 /** `/pager`, and the pane that it opens. */
 
+import { plainCode } from '../../../src/chat/values/codes';
 import type { PagerRow } from '../../../src/client/text/pagers';
 import { view } from '../../../src/terminal/screen';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
@@ -26,6 +27,16 @@ test('/pager adds and removes a pager, and says what is missing', () => {
   ]);
   expect(Story.online().enter('/pager pushover').notices.join()).toContain('/pager pushover needs your user key');
   expect(Story.online().enter('/pager sms').notices.join()).toContain('one of ntfy, pushover, webhook');
+});
+
+test('the pane asks for the code of a typed address, and /pager takes it with or without spaces', () => {
+  const pane = Story.online()
+    .enter('/pager')
+    .hear(answer({ ...OFFERED, status: 'unconfirmed', awaitsCode: true }));
+  expect(screen(pane)).toMatch(/Enter the code from the test page.*\/pager CODE/s);
+  const story = Story.online().enter('/pager 123 456 789').enter('/pager 123456789');
+  const codes = story.effects().flatMap((one) => (one.type === 'post' && one.command.type === 'confirm-pager' ? plainCode(one.command.code) : []));
+  expect(codes).toEqual(['123456789', '123456789']);
 });
 
 test('the pane shows how to subscribe to a new pager, and follows its state until it is closed', () => {

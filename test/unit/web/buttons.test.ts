@@ -123,6 +123,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
       'check-paging',
       'report-gap',
       'acknowledge-page',
+      'pager-code',
     ].map((type) => [type, 'only gateways send it']),
   ),
   'report-refusal': 'only gateways send it',

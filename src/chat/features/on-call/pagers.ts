@@ -1,8 +1,10 @@
 /**
  * Setting up a pager, and acknowledging a page from outside the chat (ADR 102).
  *
- *   set-pager ──▶ unconfirmed: it gets one test page ──▶ acknowledge-page ──▶ confirmed: it gets pages
+ *   set-pager ──▶ unconfirmed: it gets one test page ──▶ confirm-pager with that page's code ──▶ confirmed: it gets pages
  *                      └──▶ removed after an hour
+ *
+ * The test page for a made-up address has no code, and `acknowledge-page` confirms that pager.
  */
 
 import { sha256 } from '#crypto';
@@ -17,10 +19,11 @@ import { PagingCards } from '../../state/paging';
 import { isBot } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { chosenAddressWarning } from '../../values/chosen-address';
+import { chosenAddressWarning, needsCode } from '../../values/chosen-address';
 import { VERSION_0_6 } from '../../values/cluster';
+import { hashOfCode } from '../../values/codes';
 import type { EventRun } from '../../values/events';
-import type { PersonKey } from '../../values/ids';
+import { Name, type PersonKey } from '../../values/ids';
 import { DAY_MS, PAGER_SETUPS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { PAGE_REFERENCE } from '../../values/outbox';
@@ -29,6 +32,7 @@ import { refuse } from '../../values/refusals';
 import { sendPagerNotice } from '../credentials/sign-in';
 import { addContactMethod, type ContactMethod, channelOf, methodNumbered } from '../outbox/contact-methods';
 import {
+  awaitsCode,
   CONFIRM_MS,
   isRemoved,
   type Pager,
@@ -96,7 +100,10 @@ const setPager = command(
     const origin = { method: method.number, person: person.key, service, setBy: credential.id, setAt: time };
     pagers.put({ ...origin, unconfirmedUntil: now + CONFIRM_MS, refusal: '', receipts: [] });
     state.table(PagerSetups).put({ method: method.number, by: person.key, at: now, addressHash, isOpenCall: isCall });
-    const sent = `A test page is on its way to your new pager (${title}). Acknowledge it there within an hour.`;
+    const step = needsCode(service, address)
+      ? 'Enter its code within an hour: under Notifications, or with /pager CODE.'
+      : 'Acknowledge it there within an hour.';
+    const sent = `A test page is on its way to your new pager (${title}). ${step}`;
     const notice = [sent, chosenAddressWarning(service, address) ?? []].flat().join(' ');
     // Setting `knownTo` prevents an ordinary notification for this notice.
     tell(application, person.key, notice, NOTICE_SENDER_NICK, { knownTo: [actor.device] });
@@ -104,7 +111,7 @@ const setPager = command(
     queueTestPage(state, method, { room, index, position, time });
   },
 ).publish(
-  'add a pager, or replace the one of that service; it gets pages once you have acknowledged the test page that it is sent. Without an address, a secret ntfy topic is made up, whereas anybody who guesses a chosen one can read and acknowledge your pages; pagers says how to subscribe to it',
+  'add a pager, or replace the one of that service; it gets pages once you have given the code in its test page to confirm-pager. Without an address, a secret ntfy topic is made up, which acknowledging the test page confirms; pagers says how to subscribe to it. Anybody who guesses a chosen topic can read and acknowledge your pages',
 );
 
 const removePager = command('remove-pager', { service: PagerService }, (request, { service }): Result => {
@@ -115,12 +122,12 @@ const removePager = command('remove-pager', { service: PagerService }, (request,
   sendPagerNotice(application, credential, service, 'removed');
 }).publish('remove your pager of this service');
 
-/** Handles the acknowledgement of a test page, which proves that the pager works and that its holder wants its pages. */
-function acknowledgeTest(application: Application, pager: Pager, { address }: ContactMethod): void {
+/** Ends a test page that has reached the pager's own person, and confirms the pager if it is new. */
+function passTest(application: Application, pager: Pager, { address }: ContactMethod): void {
   const { state } = application;
   const { method, person, service, unconfirmedUntil } = pager;
-  state.table(Pagers).merge({ method, test: undefined, unconfirmedUntil: undefined, refusal: '' });
-  const text = `Your pager (${PAGER_SERVICES[service].title}) works: its test page was acknowledged.`;
+  state.table(Pagers).merge({ method, test: undefined, unconfirmedUntil: undefined, codeHash: undefined, refusal: '' });
+  const text = `Your pager (${PAGER_SERVICES[service].title}) works: its test page has reached you.`;
   tell(application, person, text, NOTICE_SENDER_NICK, { knownTo: [] });
   state.editPerson(person);
   if (unconfirmedUntil === undefined) return;
@@ -132,6 +139,20 @@ function acknowledgeTest(application: Application, pager: Pager, { address }: Co
   const maker = state.table(Credentials).get(String(pager.setBy));
   if (maker) sendPagerNotice(application, maker, service, 'set', chosenAddressWarning(service, address));
 }
+
+/** Records the hash of the code in a new pager's test page, before the gateway sends that page. */
+const pagerCode = gatewayCommand('pager-code', { id: count, hash: textTo(32) }, ({ state }, { id, hash }): Result => {
+  const pager = pagerOf(state, { number: id });
+  if (pager?.unconfirmedUntil === undefined) return refuse('unusable-code');
+  state.table(Pagers).put({ ...pager, codeHash: hash });
+});
+
+const confirmPager = command('confirm-pager', { code: Name }, ({ application, state, person }, { code }): Result => {
+  const hash = hashOfCode(code);
+  const pager = pagersOf(state, person.key).find(({ codeHash }) => codeHash === hash);
+  if (!pager || application.monotonicTime >= Number(pager.unconfirmedUntil)) return refuse('wrong-code');
+  passTest(application, pager, methodNumbered(state, pager.method)?.method as ContactMethod);
+}).publish('confirm your new pager with the code in its test page');
 
 // ---- Acknowledging from outside -----------------------------------------------------------------------------------
 
@@ -154,7 +175,8 @@ const acknowledgePage = gatewayCommand(
     if ((reference.log ?? state.logId) !== state.logId) return refuse('page-link-ended');
     const pager = pagerOf(state, method);
     if (room === conversationKey(key, key) && pager?.test?.index === index)
-      return void acknowledgeTest(application, pager, method);
+      // A stranger at a mistyped address can press the button too, so that must not confirm the pager.
+      return awaitsCode(state, method.number) ? undefined : void passTest(application, pager, method);
     const way = { via: reference.inApp ? 'app' : 'link', channel: channelOf(method) } as const;
     const [card] = state.table(PagingCards).ofMessage({ room, index });
     if (card) return acknowledgeCard(application, person, card, revision, way);
@@ -171,7 +193,7 @@ const acknowledgePage = gatewayCommand(
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
-/** `testing`: the test page waits to be sent. `unconfirmed`: the service has accepted it, and nobody has acknowledged it yet. */
+/** `testing`: the test page waits to be sent. `unconfirmed`: the service has accepted it, and the pager is not confirmed yet. */
 const PagerStatus = oneOf(['none', 'testing', 'unconfirmed', 'ready', 'failing']);
 
 function rowOf(state: ChatState, person: PersonKey, pager: Pager, mayShowAddress: boolean) {
@@ -185,6 +207,7 @@ function rowOf(state: ChatState, person: PersonKey, pager: Pager, mayShowAddress
   return {
     status,
     isConfirmed,
+    awaitsCode: awaitsCode(state, pager.method) || undefined,
     address: mayShowAddress ? method.address : undefined,
     problem: problem || undefined,
     serverUrl,
@@ -200,6 +223,7 @@ const ownPagers = query('pagers', {
     service: PagerService,
     status: PagerStatus,
     isConfirmed: flag,
+    awaitsCode: optional(flag),
     address: optional(text),
     problem: optional(text),
     serverUrl: optional(text),
@@ -229,8 +253,10 @@ export const pagers = feature({
     { ...setPager, ...SINCE },
     { ...removePager, ...SINCE },
     { ...acknowledgePage, ...SINCE },
+    { ...pagerCode, ...SINCE },
+    { ...confirmPager, ...SINCE },
   ],
   queries: [ownPagers],
   tables: [Pagers, PagerSetups, PagerRings],
-  access: { guests: ['set-pager', 'remove-pager', 'pagers'], credentials: ['set-pager', 'remove-pager'] },
+  access: { guests: ['set-pager', 'confirm-pager', 'remove-pager', 'pagers'], credentials: ['set-pager', 'confirm-pager', 'remove-pager'] },
 });

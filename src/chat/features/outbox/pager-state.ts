@@ -7,6 +7,7 @@ import { count, flag, listOf, type Of, optional, record, textTo } from '../../..
 import { budgetOwnerOf, isTrustedToPage } from '../../rules/budgets';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
+import { needsCode } from '../../values/chosen-address';
 import { VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../values/limits';
@@ -18,10 +19,11 @@ import {
   contactMethodsOf,
   MAX_PAGERS_OF_ONE,
   MAX_REMOVED_PAGERS,
+  methodNumbered,
   updateContactMethods,
 } from './contact-methods';
 
-/** How long a new pager waits for the acknowledgement of its test page, before it is removed. */
+/** How long a new pager waits for its confirmation, before it is removed. */
 export const CONFIRM_MS = HOUR_MS;
 /** How long a page may ring, and be acknowledged in its service's app. It covers the longest wait for a repetition. */
 export const RINGING_MS = 35 * MINUTE_MS;
@@ -36,8 +38,10 @@ const Pager = record({
   /** The ID of the credential that has added it, and when, in milliseconds since the epoch. */
   setBy: count,
   setAt: count,
-  /** Set until its first test page is acknowledged: when it is removed otherwise, on the log's monotonic clock. */
+  /** Set until it is confirmed: when it is removed otherwise, on the log's monotonic clock. */
   unconfirmedUntil: optional(count),
+  /** The hash of the code in its test page, from the moment before that is sent until it is confirmed. */
+  codeHash: optional(textTo(32)),
   /** Set once it is removed, after which it is only told that its pages are over: when its row is deleted, on the same clock. */
   removedUntil: optional(count),
   /** The notice in its person's own conversation for which it has a test page that nobody has acknowledged. */
@@ -74,9 +78,9 @@ export const PagerSetups = table('pagerSetups', {
     by: PersonKey,
     /** When it was asked for, on the log's monotonic clock. */
     at: count,
-    /** A hash of the service and the address; '' once the address has acknowledged a test page, or if this one was not sent. */
+    /** A hash of the service and the address; '' once the address was confirmed, or if this one was not sent. */
     addressHash: textTo(32),
-    /** Whether it went to a phone number, and was neither acknowledged nor left unsent. */
+    /** Whether it went to a phone number, and was neither confirmed nor left unsent. */
     isOpenCall: flag,
   }),
   key: ({ method }) => String(method),
@@ -130,9 +134,16 @@ export function isRemoved(state: ChatState, method: Pick<ContactMethod, 'number'
   return pagerOf(state, method)?.removedUntil !== undefined;
 }
 
-/** Whether a contact method is a pager that gets nothing but its test page, because nobody has acknowledged that yet. */
+/** Whether a contact method is a pager that gets nothing but its test page, because it is not confirmed yet. */
 export function isUnconfirmed(state: ChatState, method: ContactMethod): boolean {
   return pagerOf(state, method)?.unconfirmedUntil !== undefined;
+}
+
+/** Whether a contact method is a new pager that only the code in its test page can confirm. */
+export function awaitsCode(state: ChatState, number: number): boolean {
+  const pager = pagerOf(state, { number });
+  const { address = '' } = methodNumbered(state, number)?.method ?? {};
+  return pager?.unconfirmedUntil !== undefined && needsCode(pager.service, address);
 }
 
 export function confirmedMethodsOf(state: ChatState, person: PersonKey): readonly ContactMethod[] {

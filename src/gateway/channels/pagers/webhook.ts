@@ -34,7 +34,7 @@ export function createChannel(options: PagerOptions): Channel {
   }
 
   async function send(notification: Notification, signal: AbortSignal): Promise<Outcome> {
-    const { kind, nick, address, pageId, stepId, page } = notification;
+    const { kind, nick, address, pageId, stepId, page, code } = notification;
     // Receivers refuse an old signature, so each attempt is signed anew. Its ID stays, so that they can drop duplicates.
     const now = toDate(options.machine.clock.wallMs());
     const body = JSON.stringify({
@@ -44,6 +44,7 @@ export function createChannel(options: PagerOptions): Channel {
       address,
       page: { id: pageId, title: page?.title, text: page?.text, links: page?.links, url: page?.url },
       acknowledgeUrl: page?.acknowledgeUrl || undefined,
+      code: code || undefined,
     });
     const headers = {
       'content-type': 'application/json',

@@ -36,6 +36,10 @@ export const NONSTANDARD_COMMANDS: Commands = {
     help: 'QUIETHOURS [22:00-07:00 Europe/Paris|off]: pause your push notifications each day',
     run: setting('quiet-hours'),
   },
+  PAGER: {
+    help: 'PAGER [service [address|off]], PAGER code: list, add, remove or confirm the pagers that ring your phone',
+    run: setting('pager', 'pagers'),
+  },
   WEBPUSH: {
     help: 'WEBPUSH REGISTER endpoint keys, WEBPUSH UNREGISTER endpoint: push notifications on your phone',
     run: webPush,
@@ -113,12 +117,12 @@ async function level(connection: Connection, { params: [target, word], reply }: 
   return outcome.type === 'error' ? refuse(reply, outcome, target) : showQuery(connection, 'levels');
 }
 
-/** Returns an IRC handler that runs the chat's slash command `name`, and then shows the user's settings. */
-function setting(name: string) {
+/** Returns an IRC handler that runs the chat's slash command `name`, and then shows the settings that it concerns. */
+function setting(name: string, shown: 'own-settings' | 'pagers' = 'own-settings') {
   return async (connection: Connection, { params }: Call): Promise<void> => {
     const action = parseInput(`/${name} ${params.join(' ')}`, '', 'plain');
     const outcome = action.type === 'command' ? await connection.session.post(action.command) : action;
-    return 'message' in outcome ? connection.notice(outcome.message) : showQuery(connection, 'own-settings');
+    return 'message' in outcome ? connection.notice(outcome.message) : showQuery(connection, shown);
   };
 }
 

@@ -115,6 +115,10 @@ export class WatchedChat {
     return !refusal;
   }
 
+  enterPagerCode(nick: string, address: string): void {
+    this.gateways.enterCode(this.sessions.get(nick) as string, address);
+  }
+
   /** Uses the link of a page, which the model takes for its recipient's acknowledgement of the page's revision. */
   follow({ nick, channel, method, room, reference }: Link): void {
     const { world, model } = this;

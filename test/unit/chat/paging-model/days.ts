@@ -105,7 +105,7 @@ class Team {
       chat.gateways.mailCode(nick, address);
       chat.send(nick, { type: 'confirm-mailbox', code: address });
     } else if (chat.send(nick, { type: 'set-pager', service: channel, address }) && confirms)
-      chat.gateways.acknowledgeTest(address);
+      chat.enterPagerCode(nick, address);
   }
 
   /** Adds a member who has one contact method. @returns their nick */

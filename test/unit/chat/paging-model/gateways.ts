@@ -23,7 +23,7 @@ import { dueOf } from '../../../../src/server/outbox/due';
 import { notificationOf } from '../../../../src/server/outbox/notifications';
 import { withEdits } from '../../../../src/store/history/target-index';
 import { keyFor } from '../../../support/people';
-import { linkOf, reportOf } from '../../on-call/outbox';
+import { codeOf, confirming, linkOf, reportOf } from '../../on-call/outbox';
 import { GATEWAY } from '../on-call';
 import { VAPID } from '../subscribing';
 import { code, type Done, id, type World } from '../world';
@@ -114,12 +114,13 @@ export class Gateways {
     world.does(senderOf(world.state, 'mail'), { type: 'mail-code', id, hash: code(secret) });
   }
 
-  /** Acknowledges the test page of a new pager, if that has arrived. */
-  acknowledgeTest(address: string): void {
+  /** Lets a person enter the code from the test page of their new pager, if that has arrived. */
+  enterCode(session: string, address: string): void {
     const test = this.tests.get(address);
     if (!test) return;
-    const done = this.world.does(GATEWAY, linkOf(test));
-    if (done.outcomes[0]?.refusal) this.watcher.fail(`the test page of ${test.nick} cannot be acknowledged`);
+    this.world.does(GATEWAY, { type: 'pager-code', id: test.id, hash: code(codeOf(test)) });
+    const done = this.world.does(session, confirming(test));
+    if (done.outcomes[0]?.refusal) this.watcher.fail(`the pager of ${test.nick} cannot be confirmed`);
     this.confirmed.add(address);
     this.model.onOutboxChange(({ people }) => people.get(test.nick)?.methods.set(test.channel, { failures: 0 }));
     this.watcher.observe(done);

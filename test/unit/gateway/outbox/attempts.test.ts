@@ -1,5 +1,6 @@
 /** Tests when a gateway makes, gives up and reports its attempts, against a server that the test scripts. */
 import type { Command } from '../../../../src/chat/api/commands';
+import { hashOfCode } from '../../../../src/chat/values/codes';
 import { runOf } from '../../../../src/chat/values/events';
 import type { Client } from '../../../../src/client/session/client';
 import type { ClientEvent } from '../../../../src/client/session/events';
@@ -30,7 +31,7 @@ const PAGE: DueNotification = {
   messages: [runOf({ ...MESSAGE, room: 'ops', nick: 'ann', text: 'wake up' })],
   sent: [{ position: 40, time: 5 }],
   ended: [],
-  page: { ...REFERENCE, log: '', isTrusted: true, isTest: false, reason: '', since: '', others: '' },
+  page: { ...REFERENCE, log: '', isTrusted: true, isTest: false, needsCode: false, reason: '', since: '', others: '' },
 };
 const ACCEPTED: Outcome = { result: 'accepted', detail: '' };
 const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
@@ -212,4 +213,12 @@ test("the rest of a service's quota goes only to the pages of trusted webhooks",
   await gateway.isTold({ due: [PAGE, { ...PAGE, id: 8, page: { ...PAGE.page!, isTrusted: false } }] });
   expect(gateway.attempts.map(({ notification }) => notification.id)).toEqual([7]);
   expect(gateway.commands).toMatchObject([{ id: 8, result: 'skipped', detail: expect.stringContaining('quota') }]);
+});
+
+test("a new pager's test page has a code of nine digits, of which the log gets only the hash, before the page is sent", async () => {
+  const gateway = new Gateway();
+  await gateway.isTold({ due: [{ ...PAGE, kind: 'test', page: { ...PAGE.page!, isTest: true, needsCode: true } }] });
+  const { code = '', page } = gateway.attempts[0]?.notification ?? {};
+  expect([code, page?.title]).toEqual([expect.stringMatching(/^\d{3} \d{3} \d{3}$/), `Test page for bob, code ${code}`]);
+  expect(gateway.commands).toContainEqual({ type: 'pager-code', id: PAGE.id, hash: hashOfCode(code) });
 });
