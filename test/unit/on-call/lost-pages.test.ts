@@ -143,6 +143,16 @@ describe.each<[string, string, Command]>([
 describe('a maintenance window', () => {
   const SNOOZE = { type: 'snooze-webhook', nick: 'monitor', minutes: 600 } as const;
 
+  test('is made known to somebody who is put on call later, in a group without a schedule', () => {
+    const world = staffed();
+    must(world, CAROL, SNOOZE);
+    const done = must(world, ALICE, setGroup('oncall', 'bob', 'dave'));
+    expect([noticesTo(BOB, done), noticesTo(DAVE, done)]).toEqual([
+      [],
+      ['You are in @oncall now.\nAll alerts of monitor are snoozed for 10 h more.'],
+    ]);
+  });
+
   test("is announced in the webhook's room", () => {
     const { events } = must(staffed(), CAROL, SNOOZE);
     expect(events.find(({ room }) => room === 'ops')?.text).toMatch(

@@ -450,6 +450,63 @@ describe('after an outage,', () => {
   });
 });
 
+describe('after a host was switched off,', () => {
+  const OFF_MS = 40 * MINUTE_MS;
+
+  /** @param areAllOff whether the log's monotonic clock stands still, as it does while no server runs */
+  async function switchedOff(areAllOff: boolean, world = onCall(), offMs = OFF_MS) {
+    const host = new Host(world);
+    await pass(50 * MINUTE_MS);
+    host.standby.close();
+    await pass(offMs);
+    world[areAllOff ? 'jumpMs' : 'timeMs'] += jest.now() - world.timeMs;
+    host.restart();
+    return host.recover();
+  }
+
+  test('the rooms of the paging webhooks and the admins are told of the gap, if all other hosts were off too', async () => {
+    const done = await switchedOff(true);
+    const text = expect.stringMatching(/^The chat is back\. a\.example\.org .* \(4[01] min\), so monitors could not/);
+    expect([textsIn('ops', done), textsIn(keyFor(ALICE), done)]).toEqual([[text], [text]]);
+  });
+
+  test('nobody is told if the other hosts have served meanwhile', async () => {
+    expect((await switchedOff(false)).events).toEqual([]);
+  });
+
+  test('nobody is told if no webhook pages', async () => {
+    const world = onCall();
+    must(world, ALICE, route(undefined));
+    expect((await switchedOff(true, world)).events).toEqual([]);
+  });
+
+  test('nobody is told if that was only a quick restart of a chat that had long been idle', async () => {
+    expect((await switchedOff(true, undefined, 20_000)).events).toEqual([]);
+  });
+});
+
+describe('a request that fails while the gateway believes that it serves', () => {
+  async function failed(isUnavailable: boolean) {
+    const host = new Host();
+    await pass(5000);
+    host.request('database')?.(false, isUnavailable);
+    return { world: host.world, done: await host.recover() };
+  }
+
+  test("with the status 503 pages afterwards, and is listed only in its webhook's room", async () => {
+    const { world, done } = await failed(true);
+    expect([pages(world, done), textsIn('ops', done)[0], textsIn(keyFor(ALICE), done)]).toEqual([
+      ['bob'],
+      expect.stringMatching(/^a\.example\.org could not store some alerts .*`database`: not stored$/s),
+      [],
+    ]);
+  });
+
+  test("by its sender's fault is not reported as a gap", async () => {
+    expect((await failed(false)).done.events).toEqual([]);
+  });
+});
+
 test('the file loses a person who was removed, and has no secret and no hash of one', async () => {
   const host = new Host();
   await pass(2000);
