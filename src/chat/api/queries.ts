@@ -17,9 +17,9 @@ import {
 } from '../../lib/schema';
 import { countScan, countSteps, measureSteps } from '../../lib/steps';
 import { type DateOf, numbered, type QueryContext, type QueryDescription } from '../rules/feature';
+import { maxEncodedBytes } from '../values/encoded-size';
 import { MAX_RESULT_BYTES } from '../values/limits';
 import { explain, refuse } from '../values/refusals';
-import { utf8Length } from '../values/text';
 import { GUEST_QUERIES } from './access';
 import { FEATURES } from './features';
 
@@ -133,13 +133,6 @@ function fitsInResponse(rows: readonly object[]): boolean {
     bytes += maxEncodedBytes(row);
     return bytes <= MAX_RESULT_BYTES;
   });
-}
-
-/** An upper bound on the encoded size. Each value counts at least 3 bytes, which keeps a result within the wire's `MAX_VALUES`. */
-function maxEncodedBytes(value: unknown): number {
-  if (typeof value === 'string') return 4 + utf8Length(value);
-  if (typeof value === 'number') return value < 2 ** 32 ? 5 : 9;
-  return Object.values(value ?? {}).reduce((sum: number, part) => sum + maxEncodedBytes(part), 3);
 }
 
 /** Whether a search or a page is full, so that further rows may exist. */

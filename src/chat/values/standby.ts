@@ -46,6 +46,8 @@ export const STANDBY_LIST = {
   people: listOf(StandbyPerson),
   admins: listOf(count),
   webhooks: listOf(StandbyWebhook),
+  /** How many paging webhooks did not fit into the list. */
+  leftOut: count,
   /** The groups that Synod's own problems page, if the admins have chosen one, and until when those are snoozed. */
   ownLevels: listOf(StandbyLevel),
   ownSnoozedUntil: count,

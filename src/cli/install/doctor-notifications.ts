@@ -8,6 +8,7 @@ import type { ClusterConfig, PagerConfig } from '../../config/schema';
 import { WatchdogClient } from '../../gateway/channels/watchdog-client';
 import { GatewaySession } from '../../gateway/sessions/gateway-session';
 import { attempt } from '../../lib/attempt';
+import { counted } from '../../lib/format';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { ok, problem, type Verdict, warning } from '../../tools/monitor/findings';
 import { connectionTo, targetOf } from '../chat/target';
@@ -20,6 +21,12 @@ const NO_WATCHDOG = warning(
   'webhooks page through this chat, but nobody would be told if all its hosts were down',
   'set watchdog.url in cluster.json, as docs/how-to/monitor.md describes',
 );
+
+const leftOutWarning = (count: number) =>
+  warning(
+    `the gateways have no room for ${counted(count, 'paging webhook')}, whose alerts would page nobody during an outage`,
+    'remove paging webhooks of whoever owns the most, or make their groups smaller',
+  );
 
 export async function checkNotifications(config: ClusterConfig): Promise<readonly Verdict[]> {
   const pagers = config.pagers.map((pager) => checkPager(config, pager));
@@ -69,12 +76,14 @@ async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]>
   const session = new GatewaySession(connectAsGateway(connection, secret));
   const queries = Promise.all([
     session.get().query('channel-checkup', { hasMail: config.mail !== undefined }),
-    config.watchdog ? [] : session.get().query('standby-list', { known: '' }),
+    session.get().query('standby-list', { known: '' }),
   ]);
   const [rows = [], lists = []] = (await Promise.race([queries, settledWithin(TIMEOUT_MS, queries)])) || [];
   session.close();
   await connection.transport.close();
   // If the servers do not answer, report nothing here. The doctor's other checks already report servers that are down or outdated.
   const found = rows.map(({ text, advice, isProblem }) => (isProblem ? problem : warning)(text, advice));
-  return lists.some(({ webhooks }) => webhooks.length > 0) ? [...found, NO_WATCHDOG] : found;
+  const { webhooks = [], leftOut = 0 } = lists[0] ?? {};
+  if (leftOut > 0) found.push(leftOutWarning(leftOut));
+  return webhooks.length > 0 && !config.watchdog ? [...found, NO_WATCHDOG] : found;
 }

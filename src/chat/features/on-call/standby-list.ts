@@ -1,10 +1,15 @@
-/** Builds the list from which a gateway pages while it reaches no majority (ADR 104). It follows the coverage of the trusted webhooks. */
+/**
+ * Builds the list from which a gateway pages while it reaches no majority (ADR 104). It follows the coverage of the trusted webhooks.
+ *
+ * The list must fit into one answer whatever the members do. So each part has a bound in bytes. The groups share the bytes for
+ * people, because only admins create groups, and the owners of webhooks share those for webhooks.
+ */
 
 import { sha256 } from '#crypto';
-import { getOrInsert } from '../../../lib/multimap';
+import { getOrInsert, pushTo } from '../../../lib/multimap';
 import { text } from '../../../lib/schema';
 import { query } from '../../rules/feature';
-import { pagingRoomsOf, thresholdOf, trustedGroupOf } from '../../rules/paging-rights';
+import { pagingRoomsOf, thresholdOf, trustedGroupOf, withFallbacks } from '../../rules/paging-rights';
 import { isLockedOut } from '../../rules/visibility';
 import { AlertGroups, Alerts } from '../../state/alerts';
 import { type Owner, PagingSettings, TrackedAlerts, toWallTime } from '../../state/paging';
@@ -16,40 +21,53 @@ import { type UserGroup, UserGroups } from '../../state/user-groups';
 import type { Threshold } from '../../values/alerts';
 import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
-import { DAY_MS, MAX_PAGED } from '../../values/limits';
-import { STANDBY_LIST, type StandbyLevel, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
-import { channelOf, isPushForm } from '../outbox/contact-methods';
+import { shareBytes } from '../../values/encoded-size';
+import type { PersonKey } from '../../values/ids';
+import { DAY_MS, MAX_PAGED, MINUTE_MS } from '../../values/limits';
+import { STANDBY_LIST, type StandbyLevel, type StandbyList, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
+import { utf8Length } from '../../values/text';
+import { type ContactMethod, channelOf, isPushForm } from '../outbox/contact-methods';
 import { MailService, MailSettings } from '../outbox/mail-state';
 import { confirmedMethodsOf, Pagers } from '../outbox/pager-state';
 import { Settings } from '../settings/settings';
-import { isPaged, levelsOf, type Recipient, reachesSomebody, recipientIn } from './coverage';
+import { canBePagedIn, isPaged, isReached, obstacleFor, type Recipient } from './coverage';
 import { ownedUntil } from './ownership';
 import { availabilityIn, type Shift, shiftsOf, takeovers } from './shifts';
 
-/** These bounds keep the list within one answer. An owned alert that is left out pages again, which is the safe side. */
-const MAX_ON_CALL = 2 * MAX_PAGED;
+const KIB = 1024;
+/** Together with the owned alerts, these stay below `MAX_RESULT_BYTES`. Even with `MAX_USER_GROUPS`, each group has room for a person. */
+const MAX_BYTES = { methodsOfOne: 3 * KIB, onCall: 1152 * KIB, admins: 256 * KIB, webhooks: 768 * KIB };
+/** An owned alert that is left out pages again, which is the safe side. */
 const MAX_OWNED_OF_ALL = 1000;
+/** A webhook is listed with its first groups in which somebody has a contact method, and with its newest secrets. */
+const MAX_LEVELS = 8;
+const MAX_SECRETS = 8;
 const MAX_SHIFTS = 16;
 /** A gateway pages only the admins once its list is a day old, so it needs no later shifts. */
 const SHIFTS_AHEAD_MS = 2 * DAY_MS;
 
 /** A failing contact method is listed too, because it may work again during the outage. */
-function personOf(state: ChatState, { key, number, nick }: Person): StandbyPerson {
-  const usable = confirmedMethodsOf(state, key).filter(({ device }) => !state.credentialWithKey(device)?.isUnconfirmed);
-  const methods = usable.map((method) => {
+function usableMethodsOf(state: ChatState, { key }: Person): readonly ContactMethod[] {
+  return confirmedMethodsOf(state, key).filter(({ device }) => !state.credentialWithKey(device)?.isUnconfirmed);
+}
+
+/** If a person's contact methods do not all fit, those with the longest addresses are left out. */
+function personOf(state: ChatState, person: Person): StandbyPerson {
+  const usable = usableMethodsOf(state, person);
+  const shortestFirst = usable.toSorted((a, b) => utf8Length(a.address) - utf8Length(b.address));
+  const kept = shareBytes([shortestFirst], MAX_BYTES.methodsOfOne, (method) => {
     const { number: id, address, p256dh, auth, form } = method;
     return { id, channel: channelOf(method), address, keys: isPushForm(form) ? { p256dh, auth, form } : undefined };
   });
-  return { person: number, nick, timeZone: state.table(Settings).of(key).timeZone, methods };
+  const methods = usable.flatMap((one) => kept.get(one) ?? []);
+  const { timeZone } = state.table(Settings).of(person.key);
+  return { person: person.number, nick: person.nick, timeZone, methods };
 }
 
 function snoozedUntil(state: ChatState, author: number): number {
   const { snooze } = state.table(PagingSettings).of(String(author));
   return snooze ? toWallTime(state, snooze.until) : 0;
 }
-
-const numbersOfPaged = (recipients: readonly Recipient[]) =>
-  recipients.filter(isPaged).map(({ person }) => person.number);
 
 /**
  * The next changes of a group's member. The state's time stands still in a quiet chat, but not beyond the schedule's `dueAt`,
@@ -62,33 +80,77 @@ function comingShifts(state: ChatState, group: UserGroup): readonly Shift[] | un
   return takeovers(shiftsOf(schedule, availabilityIn(state), until)).slice(0, MAX_SHIFTS);
 }
 
+/** Those of a group who have a contact method. `everybody` also has the people of its schedule, after its present members. */
+interface Roster {
+  readonly members: readonly Person[];
+  readonly shifts: readonly Shift[] | undefined;
+  readonly everybody: readonly Person[];
+}
+
 /** Works out whom the senders of one list page. Each gateway asks every second, so what they share is computed only once. */
 class Routes {
-  private readonly shiftsByGroup = new Map<UserGroup, readonly Shift[] | undefined>();
-  private readonly byGroupAndRoom = new Map<string, { levels: readonly StandbyLevel[]; isCovered: boolean }>();
+  private readonly recipients = new Map<number, Recipient | undefined>();
+  private readonly rosters = new Map<UserGroup, Roster>();
+  private readonly chains = new Map<UserGroup | undefined, readonly UserGroup[]>();
 
   constructor(private readonly state: ChatState) {}
 
-  /** The groups that a trusted sender pages, and whether a page would reach somebody in them. */
-  of(author: number) {
-    const [room] = pagingRoomsOf(this.state, author);
-    const first = trustedGroupOf(this.state, author);
-    if (!room || !first) return { room, levels: [], isCovered: false };
-    return { room, ...getOrInsert(this.byGroupAndRoom, `${first.number} ${room.key}`, () => this.from(first, room)) };
+  /** For each group that one of these senders pages, its people in the order in which they are needed. */
+  peopleOf(authors: readonly number[]): readonly (readonly Person[])[] {
+    const groups = new Set(authors.flatMap((author) => this.chainOf(author)));
+    return [...groups].map((group) => this.rosterOf(group).everybody);
   }
 
-  private from(first: UserGroup, room: Room) {
-    const { state } = this;
-    const groups = levelsOf(state, first, room, true);
-    const levels = groups.map(({ group, afterMs, recipients }): StandbyLevel => {
-      const coming = getOrInsert(this.shiftsByGroup, group, () => comingShifts(state, group));
-      const shifts = coming?.map(({ from, person }) => ({
-        from,
-        people: numbersOfPaged([recipientIn(state, state.personNumbered(person) as Person, room, true)]),
-      }));
-      return { afterMs, people: numbersOfPaged(recipients), shifts };
+  /** The groups that a trusted sender pages, and whether a page would reach somebody in them. It follows `levelsOf`. */
+  of(author: number, room: Room): { levels: readonly StandbyLevel[]; isCovered: boolean } {
+    const inRoom = (numbers: readonly number[]) =>
+      numbers
+        .flatMap((one) => this.recipientOf(one) ?? [])
+        .filter(({ person }) => canBePagedIn(this.state, person, room, true));
+    const numbersOf = (recipients: readonly Recipient[]) => recipients.map(({ person }) => person.number);
+    let afterMs = 0;
+    let isCovered = false;
+    const levels = this.chainOf(author).map((group): StandbyLevel => {
+      const roster = this.rosterOf(group);
+      const members = inRoom(roster.members.map(({ number }) => number));
+      const shifts = roster.shifts?.map(({ from, person }) => ({ from, people: numbersOf(inRoom([person])) }));
+      const level = { afterMs, people: numbersOf(members), shifts };
+      const reachesSomebody = members.some(isReached);
+      if (reachesSomebody) afterMs += (group.fallback?.afterMinutes ?? 0) * MINUTE_MS;
+      isCovered ||= reachesSomebody;
+      return level;
     });
-    return { levels, isCovered: groups.some(reachesSomebody) };
+    return { levels, isCovered };
+  }
+
+  private chainOf(author: number): readonly UserGroup[] {
+    const first = trustedGroupOf(this.state, author);
+    const hasPeople = (group: UserGroup) => this.rosterOf(group).everybody.length > 0;
+    return getOrInsert(this.chains, first, () => withFallbacks(this.state, first).filter(hasPeople).slice(0, MAX_LEVELS));
+  }
+
+  private rosterOf(group: UserGroup): Roster {
+    return getOrInsert(this.rosters, group, () => {
+      const listed = (numbers: readonly number[]) => numbers.flatMap((one) => this.recipientOf(one)?.person ?? []);
+      const members = listed(group.members).slice(0, MAX_PAGED);
+      const shifts = comingShifts(this.state, group);
+      const schedule = scheduleOf(this.state, group);
+      // Somebody who hands over during an outage may have been paged in it, and must be told when it is over.
+      const later = [...(shifts ?? []).map(({ person }) => person), ...(schedule ? peopleIn(schedule) : [])];
+      return { members, shifts, everybody: [...members, ...listed(later)] };
+    });
+  }
+
+  /** @returns undefined for somebody who would not be paged in any room, or has no contact method */
+  private recipientOf(number: number): Recipient | undefined {
+    const { state, recipients } = this;
+    if (!recipients.has(number)) {
+      const person = state.personNumbered(number);
+      const recipient = person && { person, obstacle: obstacleFor(state, person, true) };
+      const isListed = recipient && isPaged(recipient) && usableMethodsOf(state, recipient.person).length > 0;
+      recipients.set(number, isListed ? recipient : undefined);
+    }
+    return recipients.get(number);
   }
 }
 
@@ -109,27 +171,59 @@ function ownedAlerts(state: ChatState, author: number, max: number): StandbyWebh
   });
 }
 
-function webhooksOf(state: ChatState, routes: Routes, admins: readonly Person[]): readonly StandbyWebhook[] {
+/** The trusted webhooks that can report, grouped by their owners, oldest first. */
+function webhooksByOwner(state: ChatState): readonly (readonly Person[])[] {
+  const byOwner = new Map<PersonKey, Person[]>();
   const rules = state.table(AlertGroups).rows();
-  const trusted = rules.filter(
-    ({ author }) => author > 0 && trustedGroupOf(state, author) && !isLockedOut(state, author),
-  );
-  return trusted.flatMap(({ author }) => {
-    const threshold = thresholdOf(state, author) as Threshold;
-    const { key, nick } = state.personNumbered(author) as Person;
-    const { room, levels, isCovered } = routes.of(author);
-    if (!room) return [];
-    const standIns = isCovered ? [] : admins;
-    return {
-      ...{ author, nick, threshold, snoozedUntil: snoozedUntil(state, author) },
-      secretIds: state
-        .credentialsOf(key)
-        .flatMap((one) => (state.isUsable(one) && one.hash ? lookupIdOf(one.hash) : [])),
-      levels: [...levels, { afterMs: 0, people: standIns.map(({ number }) => number) }],
-      mayShowTitles: !room.options.includes('invite-only') || standIns.every(({ rooms }) => rooms.has(room.key)),
-      owned: ownedAlerts(state, author, Math.floor(MAX_OWNED_OF_ALL / trusted.length)),
-    };
+  for (const { author } of rules.sort((a, b) => a.author - b.author)) {
+    const webhook = state.personNumbered(author);
+    const pages = trustedGroupOf(state, author) && !isLockedOut(state, author) && pagingRoomsOf(state, author)[0];
+    if (webhook && pages) pushTo(byOwner, webhook.inviter, webhook);
+  }
+  return [...byOwner.values()];
+}
+
+/** @param admins those who are paged in place of groups that reach nobody */
+function webhookOf(state: ChatState, { key, nick, number: author }: Person, routes: Routes, admins: readonly Person[]) {
+  const room = pagingRoomsOf(state, author)[0] as Room;
+  const { levels, isCovered } = routes.of(author, room);
+  const standIns = isCovered ? [] : admins;
+  const secrets = state.credentialsOf(key).filter((one) => state.isUsable(one) && one.hash);
+  return {
+    ...{ author, nick, threshold: thresholdOf(state, author) as Threshold, snoozedUntil: snoozedUntil(state, author) },
+    secretIds: secrets.slice(-MAX_SECRETS).map(({ hash }) => lookupIdOf(hash)),
+    levels: [...levels, { afterMs: 0, people: standIns.map(({ number }) => number) }],
+    mayShowTitles: !room.options.includes('invite-only') || standIns.every(({ rooms }) => rooms.has(room.key)),
+  };
+}
+
+function listOf(state: ChatState): Omit<StandbyList, 'digest'> {
+  const everyAdmin = [...state.admins].map((key) => state.people.get(key) as Person);
+  const admins = everyAdmin.filter(({ number }) => !isLockedOut(state, number)).sort((a, b) => a.number - b.number);
+  const pagedAdmins = admins.filter((one) => usableMethodsOf(state, one).length > 0).slice(0, MAX_PAGED);
+  const routes = new Routes(state);
+  const byOwner = webhooksByOwner(state);
+  const kept = shareBytes(byOwner, MAX_BYTES.webhooks, (one) => webhookOf(state, one, routes, pagedAdmins));
+  const webhooks = byOwner.flatMap((ofOne) => {
+    const entries = ofOne.flatMap((one) => kept.get(one) ?? []);
+    const maxOwned = Math.floor(MAX_OWNED_OF_ALL / byOwner.length / entries.length);
+    return entries.map((one) => ({ ...one, owned: ownedAlerts(state, one.author, maxOwned) }));
   });
+  const [ownRoom] = pagingRoomsOf(state, 0);
+  const authors = [...(ownRoom ? [0] : []), ...webhooks.map(({ author }) => author)];
+  const people = new Map([
+    ...shareBytes(routes.peopleOf(authors), MAX_BYTES.onCall, (one) => personOf(state, one)),
+    ...shareBytes([pagedAdmins], MAX_BYTES.admins, (one) => personOf(state, one)),
+  ]);
+  return {
+    people: [...people.values()],
+    admins: pagedAdmins.map(({ number }) => number),
+    webhooks,
+    leftOut: byOwner.flat().length - webhooks.length,
+    ownLevels: ownRoom ? routes.of(0, ownRoom).levels : [],
+    ownSnoozedUntil: snoozedUntil(state, 0),
+    withTexts: state.table(MailService).of().withTexts,
+  };
 }
 
 /** Whether the last round has changed who is paged. A gateway learns of smaller changes when it next asks. */
@@ -152,28 +246,7 @@ export const standbyList = query('standby-list', {
   row: STANDBY_LIST,
   isForGateways: true,
   answer: ({ state }, { known }) => {
-    const everyAdmin = [...state.admins].map((key) => state.people.get(key) as Person);
-    const admins = everyAdmin.filter(({ number }) => !isLockedOut(state, number)).sort((a, b) => a.number - b.number);
-    const routes = new Routes(state);
-    const webhooks = webhooksOf(state, routes, admins);
-    const ownLevels = routes.of(0).levels;
-    const levels = [...ownLevels, ...webhooks.flatMap((one) => one.levels)].sort((a, b) => a.afterMs - b.afterMs);
-    const onCall = [
-      ...new Set([...levels, ...levels.flatMap(({ shifts = [] }) => shifts)].flatMap(({ people }) => people)),
-    ].map((one) => state.personNumbered(one) as Person);
-    const reachable = (people: readonly Person[]) =>
-      people.map((one) => personOf(state, one)).filter(({ methods }) => methods.length > 0);
-    // Somebody who hands over during an outage may have been paged in it, and must be told when it is over.
-    const inRotations = state.table(Schedules).rows().flatMap(peopleIn).filter(availabilityIn(state));
-    const colleagues = inRotations.sort((a, b) => a - b).map((one) => state.personNumbered(one) as Person);
-    const kept = reachable([...new Set([...onCall, ...colleagues.slice(0, MAX_ON_CALL)])]).slice(0, MAX_ON_CALL);
-    const otherAdmins = admins.filter(({ number }) => !kept.some(({ person }) => person === number));
-    const list = {
-      people: [...kept, ...reachable(otherAdmins).slice(0, MAX_PAGED)],
-      admins: admins.map(({ number }) => number),
-      ...{ webhooks, ownLevels, ownSnoozedUntil: snoozedUntil(state, 0) },
-      withTexts: state.table(MailService).of().withTexts,
-    };
+    const list = listOf(state);
     const digest = sha256(new TextEncoder().encode(JSON.stringify(list)));
     return digest === known ? [] : [{ ...list, digest }];
   },
