@@ -23,6 +23,8 @@ import { type ChatEvent, type EventRun, Outcome } from './values/events';
 
 /** The clock skew between two leaders that counts as normal, in milliseconds. */
 const LEADERS_DIFFER_MS = 1000;
+/** If the wall time gains less than this on the monotonic time, the servers have at most restarted. Milliseconds. */
+const SKIP_MS = 60_000;
 /** The initial value of the hash chain. */
 const EMPTY_CHAIN = new Digest().hex();
 /**
@@ -102,6 +104,7 @@ export class ChatMachine extends ChatState {
     const isSetBack = batch.time < this.time - LEADERS_DIFFER_MS;
     const passedMs = Math.max(0, batch.monotonicTime - this.monotonicTime);
     if (isSetBack) this.trigger('clockSetBack', this.time + passedMs - batch.time);
+    if (batch.time - this.time - passedMs >= SKIP_MS) this.trigger('timeSkipped', this.time, batch.time);
     this.time = isSetBack ? batch.time : Math.max(this.time, batch.time);
     this.monotonicTime = Math.max(this.monotonicTime, batch.monotonicTime);
     const application = this.newApplication(round, this.time, this.monotonicTime);

@@ -208,9 +208,12 @@ export const PagingSettings = table('pagingSettings', {
   since: VERSION_0_6,
 });
 
-/** By how many milliseconds the log's wall clock was set back, in all. */
+/**
+ * `setBackMs` is by how much the log's wall clock was set back, in all. `skipped` is the last time in which no server may have run:
+ * from the last batch before it to the first one after it, in milliseconds since the epoch.
+ */
 export const PagingClock = {
-  ...singleRow('pagingClock', record({ setBackMs: count }), { setBackMs: 0 }),
+  ...singleRow('pagingClock', record({ setBackMs: count, skipped: record({ from: count, to: count }) }), { setBackMs: 0, skipped: { from: 0, to: 0 } }),
   since: VERSION_0_6,
 };
 

@@ -34,6 +34,8 @@ export interface TriggerArguments {
   historyDeleted: [last: MessageId];
   /** The log's wall clock was set back by this many milliseconds. */
   clockSetBack: [ms: number];
+  /** The log's wall clock has gone from one time to the other without its monotonic clock, as after a time in which no server ran. */
+  timeSkipped: [from: number, to: number];
   /** An import, which bypasses commands, added an event about a message. An author without an account is 0. */
   eventImported: [
     event: { readonly kind: string; readonly author: number },

@@ -84,7 +84,7 @@ interface Budgets {
 export interface AlertWatcher {
   readonly hasWebhooks: boolean;
   webhookWith(secretIds: readonly string[]): StandbyWebhook | undefined;
-  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean) => void;
+  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean, isUnavailable: boolean) => void;
   onRefused(): void;
 }
 
@@ -412,15 +412,15 @@ export class Caller {
         webhook,
         commands.filter((one) => one.type === 'alert'),
       );
-    let isStored = false;
     try {
       // Other requests have waited before they were parsed, and must not get a second timeout.
       if (webhook) await this.until('writable', request);
       const result = await post();
-      isStored = true;
+      end?.(true, false);
       return result;
-    } finally {
-      end?.(isStored);
+    } catch (error) {
+      end?.(false, error instanceof HttpError && statusOf(error.code) === 503);
+      throw error;
     }
   }
 

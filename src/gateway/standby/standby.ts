@@ -6,7 +6,7 @@
  */
 
 import type { AlertReport } from '../../chat/values/alerts';
-import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import { CHANNELS } from '../../chat/values/outbox';
 import type { StandbyLink, StandbyList, StandbyWebhook } from '../../chat/values/standby';
 import { withShiftsAt } from '../../chat/values/standby';
@@ -25,6 +25,8 @@ const STEADY_MS = 3000;
 /** The least time between two writes of an outage to the file, because a storm changes it with every request. */
 const SAVE_MS = 3000;
 const STALE_MS = DAY_MS;
+/** How often the file's `confirmedAt` is renewed. Where webhooks page, it also dates the start of a power cut. */
+const RENEW_MS = { withWebhooks: MINUTE_MS, without: HOUR_MS };
 
 /** The content of the file. `confirmedAt` is when the servers last confirmed the list, in milliseconds since the epoch. */
 export interface Saved {
@@ -61,6 +63,10 @@ export class Standby {
   private list: StandbyList | undefined;
   private confirmedAt = 0;
   private outage: Outage | undefined;
+  /** The alerts that have got 503 although the cluster seemed to serve, until they are reported. */
+  private failed: Outage | undefined;
+  /** When the servers last confirmed the list before this process started; undefined once that is dealt with. */
+  private offSince: number | undefined;
   private readonly waiting = new Set<Waiting>();
   private readonly deliveries: Deliveries;
   private readonly stopTicks: Cancel;
@@ -72,7 +78,7 @@ export class Standby {
   private mustAskAgain = false;
   private saved = { confirmedAt: 0, atMs: Number.NEGATIVE_INFINITY, isOutdated: false };
   /** The requests to the servers that have no answer yet. */
-  private readonly asking = new Set<'list' | 'report'>();
+  private readonly asking = new Set<Question>();
 
   constructor(private readonly options: StandbyOptions) {
     const { list, confirmedAt = 0, outage } = options.file.load() ?? {};
@@ -80,6 +86,7 @@ export class Standby {
     this.list = list;
     this.confirmedAt = this.saved.confirmedAt = confirmedAt;
     this.outage = outage && new Outage(outage);
+    this.offSince = this.hasWebhooks ? confirmedAt : undefined;
     this.last = { servingMs: nowMs, failingMs: nowMs, readyMs: nowMs };
     this.deliveries = new Deliveries(options);
     for (const person of list?.people.filter((one) => outage?.paged.includes(one.person)) ?? [])
@@ -121,14 +128,19 @@ export class Standby {
 
   /**
    * Takes note of the alerts in a request, in case the cluster does not store them.
-   * @returns a function to call when the request ends, with whether they were stored
+   * @returns a function to call when the request ends, with whether they were stored, and whether it has got 503
    */
-  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean) => void {
+  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean, isUnavailable?: boolean) => void {
+    const startedAt = Math.round(this.options.machine.clock.wallMs());
     const request: Waiting = { webhook, reports };
     this.waiting.add(request);
     this.noteWaiting();
-    return (isStored) => {
+    return (isStored, isUnavailable) => {
       this.waiting.delete(request);
+      if (isUnavailable && !request.alerts) {
+        this.failed ??= Outage.begin(startedAt);
+        request.alerts = this.failed.add(webhook, reports, startedAt);
+      }
       for (const alert of request.alerts ?? []) alert[isStored ? 'isStored' : 'wasRefused'] = true;
     };
   }
@@ -156,6 +168,8 @@ export class Standby {
     if (isServing()) {
       this.last.servingMs = nowMs;
       this.isAlone = false;
+      if (this.offSince !== undefined) void this.ask('off', (session) => this.reportTimeOff(session));
+      if (this.failed) void this.ask('failed', (session) => this.reportFailed(session));
       if (!this.asking.has('list')) this.onListChanged();
       const isSteady = nowMs - this.last.failingMs >= STEADY_MS;
       if (isSteady) this.last.readyMs = nowMs;
@@ -178,12 +192,12 @@ export class Standby {
 
   /** Drops the list and the outage, because the people and webhooks that they name may be others in the log that comes next. */
   private forget(): void {
-    this.list = this.outage = undefined;
+    this.list = this.outage = this.failed = this.offSince = undefined;
     this.deliveries.withdrawAll();
   }
 
   /** Sends a request to the servers, unless one of its kind is still waiting for its answer. */
-  private async ask(what: 'list' | 'report', request: (session: Session) => Promise<void>): Promise<void> {
+  private async ask(what: Question, request: (session: Session) => Promise<void>): Promise<void> {
     const session = this.options.session();
     if (!session || this.asking.has(what)) return;
     this.asking.add(what);
@@ -196,7 +210,8 @@ export class Standby {
     if (!rows) return;
     this.confirmedAt = Math.round(this.options.machine.clock.wallMs());
     this.list = rows[0] ?? this.list;
-    if (rows[0] || Math.abs(this.confirmedAt - this.saved.confirmedAt) > HOUR_MS) this.save();
+    const renewMs = this.hasWebhooks ? RENEW_MS.withWebhooks : RENEW_MS.without;
+    if (rows[0] || Math.abs(this.confirmedAt - this.saved.confirmedAt) > renewMs) this.save();
   }
 
   private async probe(): Promise<void> {
@@ -286,6 +301,22 @@ export class Standby {
     if (wasSaved) this.save();
   }
 
+  /** Reports the time in which this gateway did not run, because nobody has noticed an outage if all hosts were off together. */
+  private async reportTimeOff(session: Session): Promise<void> {
+    const { host, machine, delayMs } = this.options;
+    const span = { from: this.offSince as number, to: Math.round(machine.clock.wallMs()) };
+    const report = { host, author: 0, ...span, refused: [], total: 0, hasMoreUnanswered: false, wasOff: true };
+    const isShort = span.to - span.from < delayMs;
+    if (isShort || (await session.post({ type: 'report-gap', ...report })).type === 'ack') this.offSince = undefined;
+  }
+
+  private async reportFailed(session: Session): Promise<void> {
+    const { host, machine } = this.options;
+    const reports = this.failed?.reports(Math.round(machine.clock.wallMs())) ?? [];
+    this.failed = undefined;
+    await Promise.all(reports.map((one) => session.post({ type: 'report-gap', host, ...one })));
+  }
+
   private save(): void {
     const { list, confirmedAt, outage } = this;
     this.saved = { confirmedAt, atMs: this.options.machine.clock.monotonicMs(), isOutdated: false };
@@ -294,4 +325,5 @@ export class Standby {
   }
 }
 
+type Question = 'list' | 'report' | 'failed' | 'off';
 type Session = NonNullable<ReturnType<StandbyOptions['session']>>;

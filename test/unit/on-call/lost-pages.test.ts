@@ -5,7 +5,7 @@ import { coverageGaps } from '../../../src/chat/features/on-call/coverage';
 import { MAX_ALERTS, MAX_ALERTS_IN_REPORT } from '../../../src/chat/values/alerts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { alert, HOOK, pass, START_MS } from '../chat/monitor';
-import { CAROL, DAVE } from '../chat/on-call';
+import { CAROL, DAVE, setGroup } from '../chat/on-call';
 import { ALICE, BOB, code, id, type World } from '../chat/world';
 import { answerTo, fire, must, noticesTo, pages, roomOption, route, staffed } from './staffed';
 

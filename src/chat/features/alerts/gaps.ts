@@ -4,13 +4,13 @@
  */
 
 import { counted, formatDuration, formatUtcMinute } from '../../../lib/format';
-import { count, listOf, type Of, optional, record } from '../../../lib/schema';
+import { count, flag, listOf, type Of, optional, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { feature, gatewayCommand, type Now, type Result } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import { pagingRoomsOf, senderName, trustedGroupOf } from '../../rules/paging-rights';
 import { AlertGroups, Alerts } from '../../state/alerts';
-import { TrackedAlerts } from '../../state/paging';
+import { PagingClock, TrackedAlerts } from '../../state/paging';
 import type { Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -19,6 +19,7 @@ import { alertKey, GAP_KEY } from '../../values/alerts';
 import { maxCardBytes } from '../../values/cards';
 import { MAX_MEMBERS, VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
+import { MINUTE_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { GAP_REPORT, type GapAlert, HostName, MAX_GAP_ALERTS } from '../../values/standby';
 import { shorten } from '../../values/text';
@@ -28,6 +29,8 @@ import { applyReport, refuseOneMoreRoom } from './reports';
 
 /** How long the first report waits for those of the other gateways, and for the monitors that send their alerts again. */
 const COLLECT_MS = 15_000;
+/** The gateways that start together with the servers report within this time. */
+const STARTUP_MS = 5 * MINUTE_MS;
 
 /**
  * `postAt` is when the row is posted, on the log's monotonic clock. The row of the author 0 then stays without it, to
@@ -45,9 +48,16 @@ export const Gaps = table('gapReports', {
   since: VERSION_0_6,
 });
 
-const reportGap = gatewayCommand('report-gap', { host: HostName, ...GAP_REPORT }, (application, report): Result => {
-  const { state, monotonicTime } = application;
-  const { host, author, from, to } = report;
+/** `wasOff`: the gateway did not run in this time. That is a gap only if the servers have just come back from a stop too. */
+const REPORT = { host: HostName, ...GAP_REPORT, wasOff: optional(flag) };
+
+const reportGap = gatewayCommand('report-gap', REPORT, (application, report): Result => {
+  const { state, time, monotonicTime } = application;
+  const { host, author, to, wasOff } = report;
+  const { skipped } = state.table(PagingClock).of();
+  // A quiet chat writes nothing, so the log alone cannot tell when its servers stopped.
+  const from = wasOff ? Math.max(report.from, skipped.from) : report.from;
+  if (wasOff && (time > skipped.to + STARTUP_MS || from >= Math.min(to, skipped.to))) return;
   const gaps = state.table(Gaps);
   const stored = gaps.get(String(author));
   const isPosted = stored && stored.postAt === undefined && from <= stored.to && stored.from <= to;
@@ -105,7 +115,10 @@ function linesOf(state: ChatState, gap: Gap, room: Room): readonly string[] {
   return [...lines, ...(gap.total > lines.length ? [`- and ${gap.total - lines.length} more`] : [])];
 }
 
-/** Posts the collected reports: one message in each room of a paging webhook, and one without titles to the admins. */
+/**
+ * Posts the collected reports: one message in each room of a paging webhook, and one without titles to the admins. If only some
+ * webhooks' requests have failed, which their own flood can cause, just their rooms are told.
+ */
 function postGap(application: Application): void {
   const { state } = application;
   if (!isDue(state, application)) return;
@@ -114,15 +127,16 @@ function postGap(application: Application): void {
   const from = Math.min(...reports.map((one) => one.from));
   const to = Math.max(...reports.map((one) => one.to));
   const hosts = [...new Set(reports.flatMap((one) => one.hosts))].sort().slice(0, MAX_MEMBERS);
+  const isOutage = reports.some(({ author }) => author === 0);
   gaps.deleteAll(reports);
-  gaps.put({ author: 0, from, to, hosts, refused: [], total: 0, hasMoreUnanswered: false });
+  if (isOutage) gaps.put({ author: 0, from, to, hosts, refused: [], total: 0, hasMoreUnanswered: false });
 
   const when = `from ${formatUtcMinute(from)} to ${formatUtcMinute(to).replace(formatUtcMinute(from).slice(0, 11), '')} UTC (${formatDuration(to - from)})`;
-  const head = `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.`;
+  const head = isOutage ? `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.` : `${hosts.join(', ')} could not store some alerts ${when}.`;
   const paging = state
     .table(AlertGroups)
     .rows()
-    .flatMap(({ author }) => (author > 0 && trustedGroupOf(state, author) ? author : []));
+    .flatMap(({ author }) => (isOutage && author > 0 && trustedGroupOf(state, author) ? author : []));
   const rooms = new Set(
     [...paging, ...reports.map(({ author }) => author).filter(Boolean)].flatMap((one) =>
       pagingRoomsOf(state, one).slice(0, 1),
@@ -143,7 +157,7 @@ function postGap(application: Application): void {
   const alerts = reports.reduce((sum, { author, total }) => sum + (author > 0 ? total : 0), 0);
   const ofRequests = requests > 0 ? ` At least ${counted(requests, 'request')} to webhooks got 503.` : '';
   const ofAlerts = alerts > 0 ? ` The rooms of the paging webhooks list ${counted(alerts, 'refused alert')}.` : '';
-  tellAdmins(application, `${head}${ofRequests}${ofAlerts}`);
+  if (isOutage) tellAdmins(application, `${head}${ofRequests}${ofAlerts}`);
 }
 
 /** Pages for the refused alerts that nobody has answered, with one alert of their webhook that ends when it is acknowledged. */

@@ -257,6 +257,30 @@ export function tellScheduled(
   return true;
 }
 
+/** Describes the maintenance windows of some webhooks, as far as this person may read their rooms. */
+function windowsFor(state: ChatState, authors: readonly number[], person: Person, time: number): readonly string[] {
+  const lines = authors.flatMap((author) => {
+    const { snooze } = state.table(PagingSettings).of(String(author));
+    if (!snooze || !pagingRoomsOf(state, author).some(({ key }) => mayRead(state, asPerson(person.key), key))) return [];
+    const left = formatDuration(toWallTime(state, snooze.until) - time);
+    return `All alerts of ${senderName(state, author)} are snoozed for ${left} more.`;
+  });
+  return lines.slice(0, MAX_LISTED);
+}
+
+/** Tells the new members of a group without a schedule of its webhooks' maintenance windows, as a handover's notice does. */
+export function tellOfWindows({ application, state, actor }: Request, group: UserGroup, added: readonly Person[]): void {
+  const settings = state.table(PagingSettings);
+  if (settings.count('snoozed', 1) === 0) return;
+  const snoozed = webhooksPaging(state, group).filter((author) => settings.of(String(author)).snooze);
+  application.work.chargeScan(actor.person, state.table(AlertGroups).size + added.length * snoozed.length);
+  for (const person of added) {
+    const lines = windowsFor(state, snoozed, person, application.time);
+    const text = [`You are in @${group.name} now.`, ...lines].join('\n');
+    if (lines.length > 0) tellScheduled(application, group, person.number, () => text);
+  }
+}
+
 /** Describes what is firing, owned and snoozed at the webhooks that page a group, as far as this person may read it. */
 function openWorkFor(state: ChatState, group: UserGroup, person: Person, time: number) {
   const actor = asPerson(person.key);
@@ -269,16 +293,11 @@ function openWorkFor(state: ChatState, group: UserGroup, person: Person, time: n
     const status = phase === 'snoozed' ? `snoozed${by} for ${formatDuration((until ?? time) - time)} more` : how[phase];
     return `- ${what} (${roomLabel(room)}, message ${index}): ${status}`;
   };
-  const windows = authors.flatMap((author) => {
-    const { snooze } = state.table(PagingSettings).of(String(author));
-    if (!snooze || !pagingRoomsOf(state, author).some(({ key }) => mayRead(state, actor, key))) return [];
-    const left = formatDuration(toWallTime(state, snooze.until) - time);
-    return `All alerts of ${senderName(state, author)} are snoozed for ${left} more.`;
-  });
+  const windows = windowsFor(state, authors, person, time);
   const total = rows.length + (rows.at(-1)?.more ?? 0);
   const head = total === 0 ? 'Nothing is firing.' : `${counted(total, 'open alert')}; /oncall shows them all:`;
   const textWith = (nameOf: (row: OpenAlertRow) => string) =>
-    [head, ...rows.map((row) => lineOf(row, nameOf(row))), ...windows.slice(0, MAX_LISTED)].join('\n');
+    [head, ...rows.map((row) => lineOf(row, nameOf(row))), ...windows].join('\n');
   const listed = rows.flatMap((row) => cards.filter(({ position }) => position === row.position));
   return {
     cards: listed.map(({ room, index, author }) => ({ room, index, author })),

@@ -408,7 +408,10 @@ export const paging = feature({
     },
     clockSetBack(state, ms) {
       const clock = state.table(PagingClock);
-      if (state.isEnabled(VERSION_0_6)) clock.put({ setBackMs: clock.of().setBackMs + ms });
+      if (state.isEnabled(VERSION_0_6)) clock.merge({ setBackMs: clock.of().setBackMs + ms });
+    },
+    timeSkipped(state, from, to) {
+      if (state.isEnabled(VERSION_0_6)) state.table(PagingClock).merge({ skipped: { from, to } });
     },
   },
   access: { guests: ['acknowledge-alerts', 'snooze'], accounts: ['set-alert-expiry', 'set-health-group'] },

@@ -35,6 +35,7 @@ import { WHOLE_ROOM_NAME } from '../../values/mentions';
 import { nickName } from '../../values/names';
 import { type Refusal, refuse } from '../../values/refusals';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
+import { tellOfWindows } from './handovers';
 
 /** How many members of a group the audit log names. */
 const MAX_AUDITED_NAMES = 16;
@@ -124,6 +125,7 @@ const setGroup = command(
     if (refusal) return refusal;
     state.table(UserGroups).put({ ...group, number: known?.number ?? state.newNumber(), members });
     application.audit(author, `set the members of @${group.name} to ${formatNames(people)}`);
+    tellOfWindows(request, group, people.filter(({ number }) => added.includes(number)));
   },
 ).publish(
   'replace the members of a group, or with `change` add or remove some; for admins and its managers. An admin also creates a group this way',

@@ -23,7 +23,7 @@ import { dueOf } from '../../../../src/server/outbox/due';
 import { notificationOf } from '../../../../src/server/outbox/notifications';
 import { withEdits } from '../../../../src/store/history/target-index';
 import { keyFor } from '../../../support/people';
-import { codeOf, confirming, linkOf, reportOf } from '../../on-call/outbox';
+import { codeOf, confirming, reportOf } from '../../on-call/outbox';
 import { GATEWAY } from '../on-call';
 import { VAPID } from '../subscribing';
 import { code, type Done, id, type World } from '../world';
