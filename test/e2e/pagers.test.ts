@@ -56,7 +56,9 @@ async function createChat(settings: ClusterSettings, services: { [Name in keyof 
   }
 
   async function enterCodeOf(title = ''): Promise<void> {
-    expect(await ann.post({ type: 'confirm-pager', code: title.split('code')[1] ?? '' })).toMatchObject({ type: 'ack' });
+    expect(await ann.post({ type: 'confirm-pager', code: title.split('code')[1] ?? '' })).toMatchObject({
+      type: 'ack',
+    });
   }
 
   /** Sends the request of a notification's button to one host, as the phone does once the chat's name leads there. */

@@ -213,7 +213,10 @@ export const PagingSettings = table('pagingSettings', {
  * from the last batch before it to the first one after it, in milliseconds since the epoch.
  */
 export const PagingClock = {
-  ...singleRow('pagingClock', record({ setBackMs: count, skipped: record({ from: count, to: count }) }), { setBackMs: 0, skipped: { from: 0, to: 0 } }),
+  ...singleRow('pagingClock', record({ setBackMs: count, skipped: record({ from: count, to: count }) }), {
+    setBackMs: 0,
+    skipped: { from: 0, to: 0 },
+  }),
   since: VERSION_0_6,
 };
 

@@ -263,7 +263,8 @@ export class OutboxSender {
     const pageId = pageIdOf(derive(`page ${id} ${position}`));
     const stepId = `${pageId}-${time}${kind === 'dismissal' ? '-over' : ''}`;
     try {
-      const page = due.page && pageContentOf({ ...due, code }, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
+      const page =
+        due.page && pageContentOf({ ...due, code }, due.page, chatUrl(), new URL(pageLinkOf(due.page), chatUrl()).href);
       return await (channels[channel] as Channel).send(
         { ...due, pageId, stepId, page, reason: due.page?.reason, code },
         signal,

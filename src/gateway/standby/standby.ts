@@ -130,7 +130,10 @@ export class Standby {
    * Takes note of the alerts in a request, in case the cluster does not store them.
    * @returns a function to call when the request ends, with whether they were stored, and whether it has got 503
    */
-  watch(webhook: StandbyWebhook, reports: readonly AlertReport[]): (isStored: boolean, isUnavailable?: boolean) => void {
+  watch(
+    webhook: StandbyWebhook,
+    reports: readonly AlertReport[],
+  ): (isStored: boolean, isUnavailable?: boolean) => void {
     const startedAt = Math.round(this.options.machine.clock.wallMs());
     const request: Waiting = { webhook, reports };
     this.waiting.add(request);

@@ -58,7 +58,11 @@ const WORDS = {
     ask: 'Acknowledge to say that you are on it.',
     done: 'The repetitions have ended. If somebody else was first, they stay in charge.',
   },
-  test: { title: 'A test page', ask: 'Acknowledge to say that it has arrived.', done: 'If the test page has a code, this pager gets real pages only once you have entered that in the chat.' },
+  test: {
+    title: 'A test page',
+    ask: 'Acknowledge to say that it has arrived.',
+    done: 'If the test page has a code, this pager gets real pages only once you have entered that in the chat.',
+  },
 };
 
 function invalidLink(): Response {

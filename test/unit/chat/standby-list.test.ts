@@ -3,10 +3,16 @@
 import { answerQuery, type QueryResult, queryOf } from '../../../src/chat/api/queries';
 import { addContactMethod } from '../../../src/chat/features/outbox/contact-methods';
 import { AlertCards } from '../../../src/chat/state/alerts';
-import { DAY_MS, MAX_CONTACT_METHODS_OF_ONE, MAX_OVERRIDES, MAX_PAGED, MAX_USER_GROUPS } from '../../../src/chat/values/limits';
+import {
+  DAY_MS,
+  MAX_CONTACT_METHODS_OF_ONE,
+  MAX_OVERRIDES,
+  MAX_PAGED,
+  MAX_USER_GROUPS,
+} from '../../../src/chat/values/limits';
 import type { StandbyList } from '../../../src/chat/values/standby';
-import { must, route, staffed } from '../on-call/staffed';
 import { keyFor, sender } from '../../support/people';
+import { must, route, staffed } from '../on-call/staffed';
 import { alert, report } from './monitor';
 import { DAVE, GATEWAY, post, setFallback, setGroup } from './on-call';
 import { runQuery } from './queries';
@@ -87,7 +93,12 @@ describe("Dave, who manages groups, cannot push the admin's webhook or the peopl
   }
 
   function addWebhook(world: World, owner: string, nick: string, group: string): void {
-    must(world, owner, { type: 'add-webhook', nick, room: 'lobby', renew: false, code: code(nick) }, route(group, nick));
+    must(
+      world,
+      owner,
+      { type: 'add-webhook', nick, room: 'lobby', renew: false, code: code(nick) },
+      route(group, nick),
+    );
   }
 
   function addWebhooksOfDave(world: World, count: number, groupOf: (at: number) => string): void {

@@ -76,7 +76,15 @@ export function linkOf(due: DueNotification | undefined): CommandOf<'acknowledge
 export const confirming = (due: DueNotification | undefined) => ({ type: 'confirm-pager', code: codeOf(due) }) as const;
 
 export function contentOf(due: DueNotification | undefined) {
-  return due?.page && pageContentOf({ ...due, code: codeOf(due) }, due.page, 'https://chat.example.org/', 'https://chat.example.org/ack/TOKEN');
+  return (
+    due?.page &&
+    pageContentOf(
+      { ...due, code: codeOf(due) },
+      due.page,
+      'https://chat.example.org/',
+      'https://chat.example.org/ack/TOKEN',
+    )
+  );
 }
 
 /** Sets up a pager, enters the code of its test page, and lets that be withdrawn. */

@@ -15,7 +15,21 @@ import { CAROL, DAVE, GATEWAY, post, setFallback, setGroup } from '../chat/on-ca
 import { runQuery } from '../chat/queries';
 import { endpointOf } from '../chat/subscribing';
 import { ALICE, BOB, code, id, restored, type World } from '../chat/world';
-import { ADDRESSES, addPager, confirming, MADE_UP_TOPIC, contentOf, dueBy, linkOf, listed, offer, reportOf, sendBy, setPager, withChannels } from './outbox';
+import {
+  ADDRESSES,
+  addPager,
+  confirming,
+  contentOf,
+  dueBy,
+  linkOf,
+  listed,
+  MADE_UP_TOPIC,
+  offer,
+  reportOf,
+  sendBy,
+  setPager,
+  withChannels,
+} from './outbox';
 import { answerTo, fire, must, noticesTo, pages, staffed } from './staffed';
 
 const CRITICAL = { key: 'database', severity: 'critical' } as const;

@@ -35,7 +35,9 @@ test('the pane asks for the code of a typed address, and /pager takes it with or
     .hear(answer({ ...OFFERED, status: 'unconfirmed', awaitsCode: true }));
   expect(screen(pane)).toMatch(/Enter the code from the test page.*\/pager CODE/s);
   const story = Story.online().enter('/pager 123 456 789').enter('/pager 123456789');
-  const codes = story.effects().flatMap((one) => (one.type === 'post' && one.command.type === 'confirm-pager' ? plainCode(one.command.code) : []));
+  const codes = story
+    .effects()
+    .flatMap((one) => (one.type === 'post' && one.command.type === 'confirm-pager' ? plainCode(one.command.code) : []));
   expect(codes).toEqual(['123456789', '123456789']);
 });
 

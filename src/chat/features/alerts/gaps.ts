@@ -132,7 +132,9 @@ function postGap(application: Application): void {
   if (isOutage) gaps.put({ author: 0, from, to, hosts, refused: [], total: 0, hasMoreUnanswered: false });
 
   const when = `from ${formatUtcMinute(from)} to ${formatUtcMinute(to).replace(formatUtcMinute(from).slice(0, 11), '')} UTC (${formatDuration(to - from)})`;
-  const head = isOutage ? `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.` : `${hosts.join(', ')} could not store some alerts ${when}.`;
+  const head = isOutage
+    ? `The chat is back. ${hosts.join(', ')} reached no majority of the servers ${when}, so monitors could not report there.`
+    : `${hosts.join(', ')} could not store some alerts ${when}.`;
   const paging = state
     .table(AlertGroups)
     .rows()

@@ -261,7 +261,8 @@ export function tellScheduled(
 function windowsFor(state: ChatState, authors: readonly number[], person: Person, time: number): readonly string[] {
   const lines = authors.flatMap((author) => {
     const { snooze } = state.table(PagingSettings).of(String(author));
-    if (!snooze || !pagingRoomsOf(state, author).some(({ key }) => mayRead(state, asPerson(person.key), key))) return [];
+    if (!snooze || !pagingRoomsOf(state, author).some(({ key }) => mayRead(state, asPerson(person.key), key)))
+      return [];
     const left = formatDuration(toWallTime(state, snooze.until) - time);
     return `All alerts of ${senderName(state, author)} are snoozed for ${left} more.`;
   });
@@ -269,7 +270,11 @@ function windowsFor(state: ChatState, authors: readonly number[], person: Person
 }
 
 /** Tells the new members of a group without a schedule of its webhooks' maintenance windows, as a handover's notice does. */
-export function tellOfWindows({ application, state, actor }: Request, group: UserGroup, added: readonly Person[]): void {
+export function tellOfWindows(
+  { application, state, actor }: Request,
+  group: UserGroup,
+  added: readonly Person[],
+): void {
   const settings = state.table(PagingSettings);
   if (settings.count('snoozed', 1) === 0) return;
   const snoozed = webhooksPaging(state, group).filter((author) => settings.of(String(author)).snooze);

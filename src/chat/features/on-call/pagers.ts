@@ -258,5 +258,8 @@ export const pagers = feature({
   ],
   queries: [ownPagers],
   tables: [Pagers, PagerSetups, PagerRings],
-  access: { guests: ['set-pager', 'confirm-pager', 'remove-pager', 'pagers'], credentials: ['set-pager', 'confirm-pager', 'remove-pager'] },
+  access: {
+    guests: ['set-pager', 'confirm-pager', 'remove-pager', 'pagers'],
+    credentials: ['set-pager', 'confirm-pager', 'remove-pager'],
+  },
 });

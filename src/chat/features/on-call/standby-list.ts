@@ -24,7 +24,13 @@ import { lookupIdOf } from '../../values/codes';
 import { shareBytes } from '../../values/encoded-size';
 import type { PersonKey } from '../../values/ids';
 import { DAY_MS, MAX_PAGED, MINUTE_MS } from '../../values/limits';
-import { STANDBY_LIST, type StandbyLevel, type StandbyList, type StandbyPerson, type StandbyWebhook } from '../../values/standby';
+import {
+  STANDBY_LIST,
+  type StandbyLevel,
+  type StandbyList,
+  type StandbyPerson,
+  type StandbyWebhook,
+} from '../../values/standby';
 import { utf8Length } from '../../values/text';
 import { type ContactMethod, channelOf, isPushForm } from '../outbox/contact-methods';
 import { MailService, MailSettings } from '../outbox/mail-state';
@@ -126,7 +132,9 @@ class Routes {
   private chainOf(author: number): readonly UserGroup[] {
     const first = trustedGroupOf(this.state, author);
     const hasPeople = (group: UserGroup) => this.rosterOf(group).everybody.length > 0;
-    return getOrInsert(this.chains, first, () => withFallbacks(this.state, first).filter(hasPeople).slice(0, MAX_LEVELS));
+    return getOrInsert(this.chains, first, () =>
+      withFallbacks(this.state, first).filter(hasPeople).slice(0, MAX_LEVELS),
+    );
   }
 
   private rosterOf(group: UserGroup): Roster {

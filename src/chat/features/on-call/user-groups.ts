@@ -125,7 +125,11 @@ const setGroup = command(
     if (refusal) return refusal;
     state.table(UserGroups).put({ ...group, number: known?.number ?? state.newNumber(), members });
     application.audit(author, `set the members of @${group.name} to ${formatNames(people)}`);
-    tellOfWindows(request, group, people.filter(({ number }) => added.includes(number)));
+    tellOfWindows(
+      request,
+      group,
+      people.filter(({ number }) => added.includes(number)),
+    );
   },
 ).publish(
   'replace the members of a group, or with `change` add or remove some; for admins and its managers. An admin also creates a group this way',

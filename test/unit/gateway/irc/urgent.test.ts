@@ -149,3 +149,10 @@ test('a replay of missed messages contains only the latest state of an urgent me
   const session = { sendQuery: async () => ({ type: 'history', messages, more: false }) } as unknown as ChatSession;
   expect((await readMissed(session, '@ann', 0, 0)).events).toEqual(messages.slice(2));
 });
+
+test("PAGER passes a test page's code to the servers, and shows their answer", () =>
+  withGateway(async (gateway, enter) => {
+    const bob = gateway.client();
+    await bob.does(...enter('bob'));
+    expect((await bob.does('PAGER 123 456 789')).join()).toContain('that code is wrong');
+  }));

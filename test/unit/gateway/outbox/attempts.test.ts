@@ -219,6 +219,9 @@ test("a new pager's test page has a code of nine digits, of which the log gets o
   const gateway = new Gateway();
   await gateway.isTold({ due: [{ ...PAGE, kind: 'test', page: { ...PAGE.page!, isTest: true, needsCode: true } }] });
   const { code = '', page } = gateway.attempts[0]?.notification ?? {};
-  expect([code, page?.title]).toEqual([expect.stringMatching(/^\d{3} \d{3} \d{3}$/), `Test page for bob, code ${code}`]);
+  expect([code, page?.title]).toEqual([
+    expect.stringMatching(/^\d{3} \d{3} \d{3}$/),
+    `Test page for bob, code ${code}`,
+  ]);
   expect(gateway.commands).toContainEqual({ type: 'pager-code', id: PAGE.id, hash: hashOfCode(code) });
 });
