@@ -3,6 +3,7 @@
 import { answerQuery, type QueryResult, queryOf } from '../../../src/chat/api/queries';
 import { addContactMethod } from '../../../src/chat/features/outbox/contact-methods';
 import { AlertCards } from '../../../src/chat/state/alerts';
+import { groupNamed, UserGroups } from '../../../src/chat/state/user-groups';
 import {
   DAY_MS,
   MAX_CONTACT_METHODS_OF_ONE,
@@ -93,12 +94,8 @@ describe("Dave, who manages groups, cannot push the admin's webhook or the peopl
   }
 
   function addWebhook(world: World, owner: string, nick: string, group: string): void {
-    must(
-      world,
-      owner,
-      { type: 'add-webhook', nick, room: 'lobby', renew: false, code: code(nick) },
-      route(group, nick),
-    );
+    must(world, owner, { type: 'add-webhook', nick, room: 'lobby', renew: false, code: code(nick) });
+    must(world, owner, route(group, nick));
   }
 
   function addWebhooksOfDave(world: World, count: number, groupOf: (at: number) => string): void {
@@ -111,10 +108,14 @@ describe("Dave, who manages groups, cannot push the admin's webhook or the peopl
   test('with 400 webhooks on a chain of 255 full groups', () => {
     const world = staffed();
     const nicks = crowd(world, MAX_PAGED);
-    for (const group of GROUPS) must(world, ALICE, setGroup(group, ...nicks));
-    for (let at = 0; at < LAST_GROUP; at += 1) must(world, ALICE, setFallback(`g${at}`, `g${at + 1}`));
-    addWebhooksOfDave(world, 400, () => 'g0');
+    for (const group of GROUPS.slice(1)) must(world, ALICE, setGroup(group, ...nicks));
+    for (let at = 1; at < LAST_GROUP; at += 1) must(world, ALICE, setFallback(`g${at}`, `g${at + 1}`));
+    must(world, ALICE, setGroup('g0', 'dave'), { type: 'set-group-managers', group: 'g0', nicks: ['dave'] });
+    for (let at = 0; at < 400; at += 1) addWebhook(world, DAVE, `hook${at}`, 'g0');
     addWebhook(world, ALICE, 'latest', 'oncall');
+    // The command would work out the coverage of all webhooks along the whole chain, which takes seconds.
+    const [first, second] = ['g0', 'g1'].map((name) => groupNamed(world.state, name));
+    world.state.table(UserGroups).put({ ...first!, fallback: { group: second!.number, afterMinutes: 15 } });
     const list = listOf(world);
     expect([pagedBy(list, 'latest'), list.webhooks.length + list.leftOut]).toEqual([['bob'], 402]);
     expect(list.leftOut).toBeGreaterThan(0);
