@@ -145,15 +145,18 @@ test("a request that is refused before its webhook's session has opened is logge
 test.each([
   ['unconfirmed', true],
   ['not-in-room', false],
-])('when alerts are not stored with the error %s, the standby learns whether that was a 503: %s', async (code, is503) => {
-  const machine = { clock: { monotonicMs: () => 0 }, timers: { after: () => () => {} } };
-  const end = jest.fn();
-  const standby = { hasWebhooks: true, webhookWith: () => ({}), watch: () => end } as unknown as AlertWatcher;
-  const session = { opened: new Promise(() => {}), ended: new Promise(() => {}) };
-  jest.spyOn(Caller.prototype, 'openSession').mockReturnValue(session as never);
-  const caller = new Callers({ machine } as unknown as ClusterConnection, standby).get('a'.repeat(24), '');
-  jest.spyOn(caller, 'until').mockResolvedValue();
-  const post = () => Promise.reject(new HttpError({ code, message: 'failed' }));
-  await expect(caller.withAlerts({} as PendingRequest, [], post)).rejects.toThrow('failed');
-  expect(end.mock.calls).toEqual([[false, is503]]);
-});
+])(
+  'when alerts are not stored with the error %s, the standby learns whether that was a 503: %s',
+  async (code, is503) => {
+    const machine = { clock: { monotonicMs: () => 0 }, timers: { after: () => () => {} } };
+    const end = jest.fn();
+    const standby = { hasWebhooks: true, webhookWith: () => ({}), watch: () => end } as unknown as AlertWatcher;
+    const session = { opened: new Promise(() => {}), ended: new Promise(() => {}) };
+    jest.spyOn(Caller.prototype, 'openSession').mockReturnValue(session as never);
+    const caller = new Callers({ machine } as unknown as ClusterConnection, standby).get('a'.repeat(24), '');
+    jest.spyOn(caller, 'until').mockResolvedValue();
+    const post = () => Promise.reject(new HttpError({ code, message: 'failed' }));
+    await expect(caller.withAlerts({} as PendingRequest, [], post)).rejects.toThrow('failed');
+    expect(end.mock.calls).toEqual([[false, is503]]);
+  },
+);
