@@ -111,13 +111,13 @@ describe("Dave, who manages groups, cannot push the admin's webhook or the peopl
     for (const group of GROUPS.slice(1)) must(world, ALICE, setGroup(group, ...nicks));
     for (let at = 1; at < LAST_GROUP; at += 1) must(world, ALICE, setFallback(`g${at}`, `g${at + 1}`));
     must(world, ALICE, setGroup('g0', 'dave'), { type: 'set-group-managers', group: 'g0', nicks: ['dave'] });
-    for (let at = 0; at < 400; at += 1) addWebhook(world, DAVE, `hook${at}`, 'g0');
+    for (let at = 0; at < 399; at += 1) addWebhook(world, DAVE, `hook${at}`, 'g0');
     addWebhook(world, ALICE, 'latest', 'oncall');
     // The command would work out the coverage of all webhooks along the whole chain, which takes seconds.
     const [first, second] = ['g0', 'g1'].map((name) => groupNamed(world.state, name));
     world.state.table(UserGroups).put({ ...first!, fallback: { group: second!.number, afterMinutes: 15 } });
     const list = listOf(world);
-    expect([pagedBy(list, 'latest'), list.webhooks.length + list.leftOut]).toEqual([['bob'], 402]);
+    expect([pagedBy(list, 'latest'), list.webhooks.length + list.leftOut]).toEqual([['bob'], 401]);
     expect(list.leftOut).toBeGreaterThan(0);
   });
 
