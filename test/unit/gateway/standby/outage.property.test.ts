@@ -29,7 +29,7 @@ const LIST: StandbyList = {
   people: PEOPLE.map((person) => ({ person, nick: `person${person}`, timeZone: '', methods: [] })),
   admins: [],
   webhooks: WEBHOOKS,
-  ...{ ownLevels: [], ownSnoozedUntil: 0, withTexts: true },
+  ...{ leftOut: 0, ownLevels: [], ownSnoozedUntil: 0, withTexts: true },
 };
 
 const reports = fc.record({
