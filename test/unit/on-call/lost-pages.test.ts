@@ -5,7 +5,7 @@ import { coverageGaps } from '../../../src/chat/features/on-call/coverage';
 import { MAX_ALERTS, MAX_ALERTS_IN_REPORT } from '../../../src/chat/values/alerts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { alert, HOOK, pass, START_MS } from '../chat/monitor';
-import { CAROL, DAVE } from '../chat/on-call';
+import { CAROL, DAVE, setGroup } from '../chat/on-call';
 import { ALICE, BOB, code, id, type World } from '../chat/world';
 import { answerTo, fire, must, noticesTo, pages, roomOption, route, staffed } from './staffed';
 
@@ -142,6 +142,16 @@ describe.each<[string, string, Command]>([
 
 describe('a maintenance window', () => {
   const SNOOZE = { type: 'snooze-webhook', nick: 'monitor', minutes: 600 } as const;
+
+  test('is made known to somebody who is put on call later, in a group without a schedule', () => {
+    const world = staffed();
+    must(world, CAROL, SNOOZE);
+    const done = must(world, ALICE, setGroup('oncall', 'bob', 'dave'));
+    expect([noticesTo(BOB, done), noticesTo(DAVE, done)]).toEqual([
+      [],
+      ['You are in @oncall now.\nAll alerts of monitor are snoozed for 10 h more.'],
+    ]);
+  });
 
   test("is announced in the webhook's room", () => {
     const { events } = must(staffed(), CAROL, SNOOZE);
