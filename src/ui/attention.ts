@@ -65,7 +65,7 @@ export function onAbsent(model: ChatModel, event: AnswerEvent<'absent'>): ChatMo
 /** Adds to the room those people whom the user's last message mentioned but who are not its members. */
 export function addOutsiders(model: ChatModel): Updated {
   const { room = '', people = [] } = model.outsiders ?? {};
-  const effects = people.map(({ person }) => sendCommand({ type: 'add-to-room', room, nick: person }));
+  const effects = people.map(({ person, name }) => sendCommand({ type: 'add-to-room', room, nick: person || name }));
   return { model: { ...model, outsiders: undefined }, effects };
 }
 

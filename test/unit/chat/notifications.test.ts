@@ -3,10 +3,11 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { answerQuery, formatQueryResult, queryOf } from '../../../src/chat/api/queries';
 import { mayRead } from '../../../src/chat/rules/visibility';
+import { People } from '../../../src/chat/state/people';
 import { asPerson } from '../../../src/chat/values/actor';
 import { keyFor, sender } from '../../support/people';
 import { runQuery } from './queries';
-import { ALICE, BOB, id, restored, verdicts, World } from './world';
+import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
 const direct = (nick: string): Command => ({ type: 'say', room: `@${nick}`, text: 'hi', kind: 'message' });
 const CAROL = id(1);
@@ -89,4 +90,31 @@ test('the `absent` query tells the author of a message which mentioned people ar
     "bob's status: lunch",
     'carol is not in #lobby, and is not notified; /invite carol adds them',
   ]);
+});
+
+describe('the `absent` query for a colleague who was invited, and has not signed in yet,', () => {
+  function withInvitee() {
+    const world = new World({ people: 20, sessions: 20 });
+    world.open(ALICE, 'alice');
+    world.open(BOB, 'bob');
+    world.does(BOB, { type: 'join', room: 'launch' });
+    world.does(ALICE, { type: 'invite-person', nick: 'ken', code: code('ken') });
+    return world;
+  }
+  const absent = ({ state }: World, sender: string) =>
+    runQuery(state, keyFor(sender), 'absent', { room: 'launch', nicks: ['ken'] }) ?? [];
+
+  test('says that they are not in the room, and names them in a way that lets a member add them', () => {
+    const world = withInvitee();
+    const rows = absent(world, BOB);
+    expect(rows).toMatchObject([{ name: 'ken', why: 'outside' }]);
+    for (const { person, name } of rows) world.does(BOB, { type: 'add-to-room', room: 'launch', nick: person || name });
+    expect([world.state.personNamed('ken')?.rooms.size, absent(world, BOB)]).toEqual([1, []]);
+  });
+
+  test('reveals nothing to an anonymous user', () => {
+    const world = withInvitee();
+    world.state.table(People).update(keyFor(BOB), { role: 'anonymous' });
+    expect([absent(world, ALICE).length, absent(world, BOB)]).toEqual([1, []]);
+  });
 });

@@ -1,6 +1,6 @@
 /** Mentions and invitations. */
 
-import { countsOf } from '../../../src/ui/attention';
+import { addOutsiders, countsOf } from '../../../src/ui/attention';
 import { members, message, OWN, roomEvent, sidebar } from '../client/events';
 import { TestClient } from './driver';
 
@@ -27,6 +27,24 @@ describe('mentions:', () => {
     client.enter().hear({ type: 'answer', what: 'absent', args: { room: 'lobby', nicks: ['zed'] }, rows: [row] });
     expect(client.chat).toMatchObject({ notices: [], unnotified: { lines: [expect.stringContaining('@zed')] } });
     expect(client.enter('sorry').chat.unnotified).toBeUndefined();
+  });
+
+  test('a mentioned person outside the room is added by their number, or by their username if the server gives none', () => {
+    const outside = { room: 'lobby', why: 'outside', away: '', private: false } as const;
+    const rows = [
+      { ...outside, name: 'carol', person: 3 },
+      { ...outside, name: 'ken', person: 0 },
+    ];
+    const client = TestClient.online().hear({
+      type: 'answer',
+      what: 'absent',
+      args: { room: 'lobby', nicks: [] },
+      rows,
+    });
+    expect(ofType(client.act(addOutsiders), 'post')).toMatchObject([
+      { command: { nick: 3 } },
+      { command: { nick: 'ken' } },
+    ]);
   });
 
   test('an edit that adds a mention of the user notifies once, and stays unread until they view the room', () => {

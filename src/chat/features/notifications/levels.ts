@@ -3,6 +3,7 @@
 import { count, flag, listOf, oneOf, optional, text } from '../../../lib/schema';
 import { feature, listed, query, type Result, roomCommand } from '../../rules/feature';
 import { noSuchRoom, readableRoom } from '../../rules/preconditions';
+import { visibleNumbered } from '../../rules/visibility';
 import type { Person } from '../../state/people';
 import { conversationKey, listenersOf } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
@@ -89,6 +90,12 @@ const absent = query('absent', {
       const why = !isIn ? 'outside' : away ? 'away' : state.isOnline(key) ? undefined : 'offline';
       if (person.state === 'removed') rows.push({ ...rowOf(person), why: 'removed' } as const);
       else if (why && person.state === 'active') rows.push({ ...rowOf(person), why, away, until } as const);
+      // Somebody who has not joined yet will not see the message later either. `unreachable` reports those in the room.
+      else if (why === 'outside' && state.roleOf(context.actor) !== 'anonymous') {
+        // Commands accept the number of a person with an open invitation only from admins, so others must use the nick.
+        const number = visibleNumbered(state, context.actor, person.number)?.number ?? 0;
+        rows.push({ ...rowOf(person), person: number, why } as const);
+      }
     }
     return rows;
   },
