@@ -14,6 +14,7 @@ import { withMentionNames } from '../client/text/names';
 import { isIgnored } from '../client/text/relevance';
 import { getOrInsert } from '../lib/multimap';
 import { noEffects, queryFor, type Updated } from './effects';
+import { readersOf } from './input-notes';
 import { messagesInView } from './message-changes';
 import type { ChatModel, LinkedMessage } from './model';
 import { isUpToDate } from './rooms';
@@ -46,6 +47,11 @@ export function linkedBy(model: ChatModel, from: MessageEvent): readonly (Messag
     if (message && !isIgnored(model.settings.ignored, message)) return message;
     return checkedAt === undefined ? 'loading' : 'unavailable';
   });
+}
+
+/** A label for the preview of a message that others in the room of `from` may not see; none if it is public. */
+export function restrictionOf(model: ChatModel, linked: MessageEvent, from: MessageEvent): readonly string[] {
+  return readersOf(model, linked.room, from.room) ? ['only its members see this'] : [];
 }
 
 /** The start of a linked message as plain text, after a note about its file or cards. It is untrusted. */

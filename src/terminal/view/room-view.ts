@@ -17,7 +17,7 @@ import type { Preferences } from '../../config/preferences';
 import { counted } from '../../lib/format';
 import { formatUnread } from '../../ui/attention';
 import { isTextOnly, type OpenAlert } from '../../ui/cards';
-import { excerptOf, linkedBy, NOTES } from '../../ui/linked-messages';
+import { excerptOf, linkedBy, NOTES, restrictionOf } from '../../ui/linked-messages';
 import { answeredBy } from '../../ui/message-changes';
 import {
   firstLoggedEntry,
@@ -396,7 +396,7 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
       return [
         ...quoteRows(room, entry, pane),
         ...post,
-        ...linkedBy(pane.chat, entry).flatMap((one) => linkedRows(one, pane, isHighlighted)),
+        ...linkedBy(pane.chat, entry).flatMap((one) => linkedRows(one, entry, pane, isHighlighted)),
         ...urgencyRows(entry, pane),
         ...badgeRows(entry, pane, isHighlighted),
         ...threadRows(room, entry, pane),
@@ -417,7 +417,12 @@ function itemRows(room: RoomModel, entry: Post, pane: Pane): readonly string[] {
  * Renders the preview of a message that another message links to. Unless selected, it always has two rows, even while
  * it is loading, so that the view does not jump when the text arrives.
  */
-function linkedRows(one: ReturnType<typeof linkedBy>[number], pane: Pane, isSelected: boolean): readonly string[] {
+function linkedRows(
+  one: ReturnType<typeof linkedBy>[number],
+  from: MessageEvent,
+  pane: Pane,
+  isSelected: boolean,
+): readonly string[] {
   const { profiles, now, chat, glyphs } = pane;
   // The preview's bar is drawn in the left margin, so that a block quotation in a message cannot imitate a preview.
   const bar = SGR.dim + gutter(glyphs.quotation);
@@ -425,7 +430,8 @@ function linkedRows(one: ReturnType<typeof linkedBy>[number], pane: Pane, isSele
   const cut = (text: string) => truncate(printableLine(text), width);
   if (typeof one === 'string') return [cut(NOTES[one]), ''].map((row) => bar + row + SGR.reset);
   const source = [nameOf(profiles, one) + botMark(one), namedLabel(profiles, one.room), clockOrDateOf(one.time, now)];
-  const heading = hyperlink(cut(source.join(' · ')), linkTo(one.room, one.position, chat.nick));
+  const label = [...source, ...restrictionOf(chat, one, from)].join(' · ');
+  const heading = hyperlink(cut(label), linkTo(one.room, one.position, chat.nick));
   const rows = isSelected ? wrap(printableLine(excerptOf(chat, one)), width, '') : [cut(excerptOf(chat, one))];
   return [bar + heading + SGR.reset, ...rows.map((row) => bar + SGR.reset + row)];
 }

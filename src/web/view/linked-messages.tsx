@@ -3,7 +3,7 @@
 import { linkTo } from '../../client/text/history-location';
 import { namedLabel } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { excerptOf, linkedBy, NOTES } from '../../ui/linked-messages';
+import { excerptOf, linkedBy, NOTES, restrictionOf } from '../../ui/linked-messages';
 import { Nick } from './avatar';
 import { momentOf } from './day';
 import type { Props } from './message-menu';
@@ -14,7 +14,7 @@ export function LinkedMessages({ chat: { model }, message }: Props) {
     return (
       <a class="linked" href={`#${linkTo(one.room, one.position, model.nick)}`}>
         <Nick of={one} bot={one.bot} /> · <bdi>{sanitizeLine(namedLabel(model.profiles, one.room))}</bdi> ·{' '}
-        {momentOf(one.time, model.time)}
+        {sanitizeLine([momentOf(one.time, model.time), ...restrictionOf(model, one, message)].join(' · '))}
         <bdi class="excerpt">{sanitizeLine(excerptOf(model, one))}</bdi>
       </a>
     );

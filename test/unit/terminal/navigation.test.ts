@@ -78,7 +78,7 @@ test('a message that links to another message shows a preview of the linked one,
   const linked = message({ room: '@bob', position: 7, text: `**a**\u001b[2J\n${'long '.repeat(30)}` });
   story.answer('link', { type: 'place', room: '@bob', time: 0, index: 1, position: 7 });
   story.answer('link', { type: 'history', room: '@bob', messages: [linked], more: false });
-  expect(text(story)).toMatch(/bob\/7\n +▎ bob · @bob · 09:10\n +▎ a long .*…$/);
+  expect(text(story)).toMatch(/bob\/7\n +▎ bob · @bob · 09:10 · only its members see this\n +▎ a long .*…$/);
   expect(needsTick(story.state)).toBe(true);
 });
 

@@ -1,10 +1,11 @@
 /** Tests the previews that are shown for links to other messages (ADR 92). */
 
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import { inputNotes } from '../../../src/ui/input-notes';
 import { linkedBy } from '../../../src/ui/linked-messages';
 import { messagesIn } from '../../../src/ui/messages';
-import { ignoring, message, OWN, roomEvent, sidebar, TIME } from '../client/events';
-import { numberOf } from '../client/rows';
+import { ignoring, members, message, OWN, roomEvent, sidebar, TIME } from '../client/events';
+import { numberOf, personRow } from '../client/rows';
 import { TestClient } from './driver';
 
 const PLAN = message({ room: 'dev', index: 4, position: 40, nick: 'carol', text: 'the plan' });
@@ -149,4 +150,35 @@ test('the links in a linked message are not fetched', () => {
 
 test('linked messages are dropped when their links are no longer in view', () => {
   expect(resolved(linking(undefined, inDev())).show(2).chat.linked).toEqual([]);
+});
+
+describe('a draft that forwards a message', () => {
+  const notesFor = (draft: string, client = inDev(), isPrivate = true) =>
+    inputNotes(
+      client
+        .hear(sidebar({ room: 'dev', private: isPrivate }))
+        .show(1)
+        .type(draft).chat,
+    ).join();
+
+  test.each([
+    ['a private room', 'look: synod://dev/40 synod://dev/41', 'members of #dev'],
+    ['a private room, by a web address', 'https://chat.example/#synod://dev/40', 'members of #dev'],
+    ['a direct message', 'synod://alice+bob/40', 'the people in that direct message'],
+    ['the audit room', 'synod://!audit/40', 'admins'],
+  ])('from %s has a note that says who can see it', (_, draft, readers) => {
+    expect(notesFor(draft)).toBe(`Only ${readers} can see the linked message. For the others, paste its text.`);
+  });
+
+  test('from a public room, or within a private one, has no note', () => {
+    expect(notesFor('synod://dev/40', inDev(), false)).toBe('');
+    expect(notesFor('synod://lobby/40', inDev().hear(sidebar({ room: 'lobby', private: true })))).toBe('');
+  });
+
+  test('from a public room to a room with a guest has a note about guests', () => {
+    const client = inDev().hear(members([personRow('gus', { guest: true })]));
+    expect(notesFor('synod://dev/40', client, false)).toContain(
+      'Guests can see the linked message only if they are in #dev.',
+    );
+  });
 });
