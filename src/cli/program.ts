@@ -423,7 +423,7 @@ function peopleCommands(people: Command): void {
     .option('--keep-links', 'leave the join links open, although the person could return with one')
     .option('--url <address>', `with --bots rotate: ${URL}`)
     .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
-  add('export <username>', 'save your own messages and files as a zip file, or as an admin those of anybody')
+  add('export <username>', 'save all that is stored about you as a zip file, or as an admin about anybody')
     .option('--out <file>', 'where to save it (default: USERNAME.zip)')
     .action(async (nick, flags) => (await load()).exportPerson(nick, flags));
   add('erase <username>', 'remove somebody, and erase all that they wrote from all servers; asks first')

@@ -210,7 +210,7 @@ export function exportPerson(nick: string, flags: SessionFlags & { readonly out?
     });
     await rename(`${file}.partial`, file);
     if (problems[0]) throw new ExitError(EXIT.data, `${file} is saved, but may be incomplete: ${problems[0]}`);
-    printResult(flags, { nick, file }, `${file} has the profile, messages and files of ${nick}`);
+    printResult(flags, { nick, file }, `${file} has the profile, account, activity, messages and files of ${nick}`);
   });
 }
 

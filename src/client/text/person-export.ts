@@ -1,9 +1,10 @@
-/** Fetches a copy of one person's profile, messages and files, as the entries of a zip file (ADR 91). */
+/** Fetches a copy of everything that is stored about one person, as the entries of a zip file (ADR 91). */
 
 import { type Attachment, safeName } from '../../chat/values/attachments';
 import { eventsOf } from '../../chat/values/events';
 import { isConversation } from '../../chat/values/names';
 import { counted } from '../../lib/format';
+import { EXPORT_PARTS } from '../../protocol/wire/client';
 import type { MessageEvent } from '../session/events';
 import { eventOf } from '../session/log-events';
 import type { ReplyTo } from '../session/queries';
@@ -13,6 +14,7 @@ import { clockOf, dateOf, localTimeZone } from './dates';
 /** The maximum number of files in a zip archive without the ZIP64 extension. Some programs unpack no more than that. */
 const MAX_LISTED_FILES = 65_535;
 const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
+const OLD_SERVER = 'a server of version 0.5.0 gives only messages and files; export again after the upgrade';
 
 /**
  * Yields the entries of the zip file. Each must be read to its end before the next is requested.
@@ -49,11 +51,24 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
     }
   }
   yield { name: 'messages.txt', input: pages() };
+  for (const [part, room] of Object.entries(EXPORT_PARTS))
+    yield { name: `${part}.txt`, input: linesFrom(transfers, grant, room, onIncomplete) };
   for (const [name, file] of files) yield { name, input: content(name, file) };
   if (files.size >= MAX_LISTED_FILES) onIncomplete(`some programs unpack only ${MAX_LISTED_FILES} of its files`);
   if (missing.length === 0) return;
   onIncomplete(`${counted(missing.length, 'file')} could not be read; see INCOMPLETE.txt in the archive`);
   yield { name: 'INCOMPLETE.txt', input: `These files are empty or cut short:\n${missing.join('')}` };
+}
+
+/** Fetches one of the `EXPORT_PARTS`, which the server formats. */
+async function* linesFrom(transfers: Transfers, grant: number, room: number, onIncomplete: (why: string) => void) {
+  for (let from: ReplyTo<'export'>['next'] = { room, index: 0 }; from; ) {
+    const { profile, next }: ReplyTo<'export'> = await transfers.sendQuery<'export'>({ type: 'export', grant, from });
+    const isMissing = profile === undefined && !next;
+    if (isMissing) onIncomplete(OLD_SERVER);
+    yield new TextEncoder().encode(isMissing ? `THIS FILE IS INCOMPLETE: ${OLD_SERVER}.\n` : profile);
+    from = next;
+  }
 }
 
 function pathOf({ position }: MessageEvent, { name }: Attachment): string {

@@ -176,6 +176,12 @@ const SidebarChanged = typed('sidebar-changed', { room: optional(count) });
 /** Where a page of an export begins: a room's ID and a message's index. Both are 0 for the first page. */
 const ExportCursor = record({ room: count, index: count });
 export type ExportCursor = Of<typeof ExportCursor>;
+/**
+ * The cursors' `room` at which the other parts of an export begin. Their pages have lines of text in `profile`. The IDs of
+ * rooms are times or fencing numbers, and stay below these values. So a server of 0.5.0 answers with an empty last page
+ * that lacks `profile`.
+ */
+export const EXPORT_PARTS = { activity: 2 ** 51, account: 2 ** 52 } as const;
 
 /** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
 export const ClientRequest = union(
@@ -417,7 +423,7 @@ export const ServerMessage = union(
    */
   typed('login-challenge', { nonce: bytesOf(NONCE_BYTES), bindsLogins: flag }),
   MailsAnswer,
-  /** The response to `export`. Only the first page has the profile and photo, and the last has no `next`. */
+  /** The response to `export`. Only the first page of the messages has the profile and photo, and the last has no `next`. */
   typed('export', {
     id: count,
     runs: WireRuns,

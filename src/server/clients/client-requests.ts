@@ -488,7 +488,7 @@ export class ClientRequests {
     const scan = scanFor(request, previous, this.context.nowMs());
     this.scans.set(client, scan);
     const reading = () => readExport(this.context, grant, scan.unscanned);
-    this.read(client, id, done, reading, ({ runs, next, unscanned, hasLoss }) => {
+    this.read(client, id, done, reading, ({ runs, text, next, unscanned, hasLoss }) => {
       if (!validGrant()) return 0;
       scan.hasLoss ||= hasLoss;
       if (unscanned) {
@@ -505,11 +505,11 @@ export class ClientRequests {
       const { length } = this.fitting(kept);
       const cut = views[length];
       this.context.sendTo(client, {
-        ...{ type: 'export', id, runs: views.slice(0, length), hasLoss: scan.hasLoss },
+        ...{ type: 'export', id, runs: views.slice(0, length), hasLoss: scan.hasLoss, profile: text },
         next: cut ? { room: cut.roomId as number, index: cut.index } : next,
         ...(from.room === 0 && profileOf(chat, grant.person)),
       });
-      return bytesOf(kept);
+      return bytesOf(kept) + (text?.length ?? 0);
     });
   }
 

@@ -1,4 +1,4 @@
-/** The button that downloads a copy of a person's profile, messages and files. */
+/** The button that downloads a copy of everything that is stored about a person. */
 
 import { downloadZip } from 'client-zip';
 import { exportEntries } from '../../client/text/person-export';
@@ -24,7 +24,10 @@ export function ExportEntry({ who, nick }: { who: number; nick: string }) {
   };
   const prompt = who !== model.person && `The copy includes what ${nick} wrote in direct messages. They will be told.`;
   return (
-    <Entry title="Export messages and files" detail="A zip file. It may take minutes; keep this tab open">
+    <Entry
+      title="Export all data"
+      detail="A zip file with messages, files, activity and settings. It may take minutes; keep this tab open"
+    >
       <Button label="Export" confirmText={prompt} action={save} />
     </Entry>
   );

@@ -1,5 +1,5 @@
 /**
- * An export grant is a temporary permission to read all messages and files of one person, so that they can be given a
+ * An export grant is a temporary permission to read everything that is stored about one person, so that they can be given a
  * copy of their data (ADR 91). server/clients/exports.ts serves the data.
  */
 
@@ -9,7 +9,7 @@ import { findPerson } from '../../rules/nicks';
 import { tell } from '../../rules/notices';
 import { requireAdmin } from '../../rules/preconditions';
 import { table } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN, PersonKey } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
@@ -59,7 +59,10 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   const warning = `You have exported ${what}. If that was not you, report a stolen device under Devices (/devices).`;
   sendActionNotice(application, credential, 'export', warning);
   const by = person.key === HOST_ADMIN ? 'Somebody with the key of a server' : `The admin ${person.nick}`;
-  const text = `${by} has exported your messages and files, including what you wrote in direct messages.`;
+  const more = state.isEnabled(VERSION_0_6)
+    ? ' The copy also has your activity, settings, devices and contact methods.'
+    : '';
+  const text = `${by} has exported your messages and files, including what you wrote in direct messages.${more}`;
   // The notice has no author, so the admin cannot edit or delete it.
   if (!isOwn) tell(application, found.key, text);
 });

@@ -3,117 +3,16 @@
 import type { Command } from '../../../../src/chat/api/commands';
 import { MAX_EXPORTS } from '../../../../src/chat/features/accounts/exports';
 import type { Person } from '../../../../src/chat/state/people';
-import { OPEN_TO_ALL } from '../../../../src/chat/values/access-rules';
-import { idOfSecret } from '../../../../src/chat/values/attachments';
-import { type ChatEvent, eventsOf, IMPORT_ROUND, runOf } from '../../../../src/chat/values/events';
-import { TransferError, type Transfers } from '../../../../src/client/session/transfers';
-import { exportEntries } from '../../../../src/client/text/person-export';
-import type { ServerLimits } from '../../../../src/config/server-limits';
-import type { ClientRequest } from '../../../../src/protocol/wire/client';
+import { type ChatEvent, IMPORT_ROUND, runOf } from '../../../../src/chat/values/events';
 import { exportedView } from '../../../../src/server/clients/exports';
 import { FileWork } from '../../../../src/server/state/file-work';
 import { History } from '../../../../src/store/history/history';
-import { personKey } from '../../../support/people';
 import { code, id, World } from '../../chat/world';
-import { ServerHarness, say, UNLIMITED_QUERIES } from '../harness';
+import { say } from '../harness';
+import { ANN, BOB, CAT, Scene } from './export-scene';
 
-const ANN = 1;
-const BOB = 2;
-const CAT = 3;
 const OTHER_DEVICE = 4;
 const HOUR_MS = 3_600_000;
-
-/** A server on which the admin Ann and the members Bob and Cat are all in the lobby and in the private room #staff. */
-class Scene {
-  readonly server: ServerHarness;
-  private readonly sent = new Map<number, number>();
-
-  constructor(limits: Partial<ServerLimits> = {}) {
-    const access = { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) };
-    this.server = new ServerHarness({ ...UNLIMITED_QUERIES, ...limits }, undefined, access);
-    for (const [at, nick] of ['ann', 'bob', 'cat'].entries()) {
-      this.open(at + 1, nick);
-      this.does(at + 1, { type: 'join', room: 'lobby' }, { type: 'join', room: 'staff' });
-    }
-    this.does(ANN, { type: 'set-room-option', room: 'staff', option: 'invite-only', on: true });
-  }
-
-  open(who: number, nick: string, more = {}): void {
-    this.server.assign(who);
-    this.server.open(who, who, nick, more);
-    this.server.request(who, { type: 'read', after: this.server.core.status().position });
-  }
-
-  /** Submits a command as `who`. @returns the error code if the command was refused */
-  tries(who: number, command: Command): string | undefined {
-    const seq = (this.sent.get(who) ?? 0) + 1;
-    this.sent.set(who, seq);
-    this.server.submit(who, who, seq, [command], seq - 1);
-    return this.server.toldTo(who, 'failed').find((one) => one.seq === seq)?.code;
-  }
-
-  does(who: number, ...commands: readonly Command[]): void {
-    for (const command of commands) expect(this.tries(who, command)).toBeUndefined();
-  }
-
-  upload(who: number, content: string): string {
-    const secret = idOfSecret(content);
-    const file = idOfSecret(secret);
-    this.does(who, { type: 'upload', secret, room: '', bytes: content.length, previewBytes: 0 });
-    this.server.request(who, { type: 'chunk', id: 1, file, index: 1, bytes: Buffer.from(content, 'latin1') });
-    this.server.pass(20);
-    return file;
-  }
-
-  share(who: number, room: string, name: string, content: string): string {
-    const file = this.upload(who, content);
-    this.does(who, { type: 'share', room, file, name, text: '' });
-    return file;
-  }
-
-  grant(who: number, nick: string): number {
-    this.does(who, { type: 'export-person', who: nick });
-    return this.server.acked(who, who).at(-1)?.firstPosition ?? 0;
-  }
-
-  ask(who: number, request: object) {
-    this.server.request(who, { ...request, id: 7 } as ClientRequest);
-    const answer = this.server.told.findLast(({ message }) => 'id' in message && message.id === 7)?.message;
-    if (answer?.type === 'error') throw new TransferError(answer.code, answer.message);
-    return answer;
-  }
-
-  download(who: number, file: string): Uint8Array {
-    return Object(this.ask(who, { type: 'content', file, isPreview: false, offset: 0, length: 99 })).bytes;
-  }
-
-  /**
-   * Downloads an export, and returns the content of each file by its path.
-   * @param onEntry a function that is called before each file is read
-   */
-  async copy(who: number, grant: number, onEntry = (_: string) => {}): Promise<Record<string, string>> {
-    const download = (file: string) => this.download(who, file);
-    const transfers = {
-      sendQuery: async (query: object) => this.ask(who, query),
-      download: async function* (file: string) {
-        yield download(file);
-      },
-    };
-    const texts: Record<string, string> = {};
-    const onIncomplete = (why: string) => Object.assign(texts, { why });
-    for (const { name, input } of exportEntries(transfers as unknown as Transfers, grant, onIncomplete)) {
-      onEntry(name);
-      texts[name] = '';
-      for await (const part of input) texts[name] += Buffer.from(part).toString('latin1');
-    }
-    return texts;
-  }
-
-  history(who: number, room: string): readonly string[] {
-    const { runs } = Object(this.ask(who, { type: 'history', room, before: 0, limit: 99 }));
-    return eventsOf(runs).map(({ nick, text }) => `${nick}: ${text}`);
-  }
-}
 
 const textsIn = (copy: Record<string, string>) => copy['messages.txt']?.match(/(?<=^ {2}).*/gm);
 
@@ -122,35 +21,42 @@ afterEach(() => jest.restoreAllMocks());
 test.each([
   ['the person', BOB],
   ['an admin, after a removal,', ANN],
-])("an export requested by %s contains the person's current messages and files, and nothing else", async (_, who) => {
-  const scene = new Scene();
-  scene.does(CAT, say('hidden: by cat'), say('hidden: to bob', '@bob'));
-  scene.does(BOB, { ...say('an answer'), target: 1 } as Command, say('hidden: deleted'), say('hidden: replaced'));
-  scene.does(BOB, { type: 'delete', room: 'lobby', index: 3 }, { type: 'edit', room: 'lobby', index: 4, text: 'new' });
-  scene.does(BOB, say('to cat', '@cat'), { type: 'set-profile', who: '', title: 'Cook' });
-  scene.does(BOB, { type: 'set-picture', use: 'photo', file: scene.upload(BOB, '\x89PNG\r\n') });
-  scene.does(BOB, { type: 'join', room: 'gone' }, say('hidden: in a deleted room', 'gone'));
-  scene.does(ANN, { type: 'join', room: 'gone' }, { type: 'delete-room', room: 'gone', confirmed: true });
-  scene.share(BOB, 'staff', 'plan.txt', 'the plan');
-  scene.share(CAT, 'staff', 'hidden.txt', 'hidden: a file');
-  scene.does(BOB, { type: 'leave', room: 'staff', text: '' });
-  scene.does(ANN, { type: 'rename-room', room: 'staff', name: 'hidden-name' });
-  if (who === ANN) scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' });
-  const copy = await scene.copy(who, scene.grant(who, 'bob'));
-  const [, photo, plan = ''] = Object.keys(copy);
-  expect(Object.entries(copy).slice(1)).toEqual([
-    [photo, '\x89PNG\r\n'],
-    [expect.stringMatching(/^files.\d+-plan.txt$/), 'the plan'],
-  ]);
-  expect(copy['messages.txt']?.split(/\n\n2023-11-1\d \d\d:\d\d /)).toEqual([
-    expect.stringMatching(/^Username: bob\nTitle: Cook\n/),
-    'in #lobby, message 2, reply to 1\n  an answer',
-    'in #lobby, message 4, edited\n  new',
-    `in #staff, message 1, with ${plan}\n  plan.txt`,
-    'to @cat, message 2\n  to cat\n',
-  ]);
-  expect(JSON.stringify(copy)).not.toContain('hidden');
-});
+])(
+  "an export requested by %s contains the person's current messages and files, and none of other people",
+  async (_, who) => {
+    const scene = new Scene();
+    scene.does(CAT, say('hidden: by cat'), say('hidden: to bob', '@bob'));
+    scene.does(BOB, { ...say('an answer'), target: 1 } as Command, say('hidden: deleted'), say('hidden: replaced'));
+    scene.does(
+      BOB,
+      { type: 'delete', room: 'lobby', index: 3 },
+      { type: 'edit', room: 'lobby', index: 4, text: 'new' },
+    );
+    scene.does(BOB, say('to cat', '@cat'), { type: 'set-profile', who: '', title: 'Cook' });
+    scene.does(BOB, { type: 'set-picture', use: 'photo', file: scene.upload(BOB, '\x89PNG\r\n') });
+    scene.does(BOB, { type: 'join', room: 'gone' }, say('hidden: in a deleted room', 'gone'));
+    scene.does(ANN, { type: 'join', room: 'gone' }, { type: 'delete-room', room: 'gone', confirmed: true });
+    scene.share(BOB, 'staff', 'plan.txt', 'the plan');
+    scene.share(CAT, 'staff', 'hidden.txt', 'hidden: a file');
+    scene.does(BOB, { type: 'leave', room: 'staff', text: '' });
+    scene.does(ANN, { type: 'rename-room', room: 'staff', name: 'hidden-name' });
+    if (who === ANN) scene.does(ANN, { type: 'remove-person', who: 'bob', text: '' });
+    const copy = await scene.copy(who, scene.grant(who, 'bob'));
+    const [, , , photo, plan = ''] = Object.keys(copy);
+    expect(Object.entries(copy).slice(3)).toEqual([
+      [photo, '\x89PNG\r\n'],
+      [expect.stringMatching(/^files.\d+-plan.txt$/), 'the plan'],
+    ]);
+    expect(copy['messages.txt']?.split(/\n\n2023-11-1\d \d\d:\d\d /)).toEqual([
+      expect.stringMatching(/^Username: bob\nTitle: Cook\n/),
+      'in #lobby, message 2, reply to 1\n  an answer',
+      'in #lobby, message 4, edited\n  new',
+      `in #staff, message 1, with ${plan}\n  plan.txt`,
+      'to @cat, message 2\n  to cat\n',
+    ]);
+    expect(JSON.stringify(copy)).not.toContain('hidden');
+  },
+);
 
 test("an export omits the notices that the server has posted in the person's name", async () => {
   const scene = new Scene();
@@ -193,7 +99,10 @@ test('the paging of an export does not reveal the number or size of rooms that t
     for (let at = 0; at < messages; at += 1) scene.does(CAT, say('x'.repeat(16_000), 'hidden'));
     scene.does(BOB, { type: 'join', room: 'late' }, say('last', 'late'));
     expect(textsIn(await scene.copy(BOB, scene.grant(BOB, 'bob')))).toEqual(['first', 'last']);
-    return scene.server.toldTo(BOB, 'export').map(({ runs, next }) => [runs.length, next]);
+    // In the activity, a cursor's index is the position of the person's own last event, which they know anyway.
+    return scene.server
+      .toldTo(BOB, 'export')
+      .map(({ runs, next }) => [runs.length, runs.length > 0 ? next : next?.room]);
   };
   expect(await pagesWith(70, 250)).toEqual(await pagesWith(0, 0));
 });
@@ -289,7 +198,7 @@ test('an export skips a missing file or message, and reports that it is incomple
   const grant = scene.grant(BOB, 'bob');
   const deleting = (name: string) =>
     name.startsWith('files/') && scene.does(BOB, { type: 'delete', room: 'lobby', index: 1 });
-  expect(Object.entries(await scene.copy(BOB, grant, deleting)).slice(1)).toEqual([
+  expect(Object.entries(await scene.copy(BOB, grant, deleting)).slice(3)).toEqual([
     [expect.stringMatching(/a\.txt$/), ''],
     ['why', expect.stringContaining('INCOMPLETE.txt')],
     ['INCOMPLETE.txt', expect.stringContaining('a.txt: there is no such file')],
@@ -297,6 +206,8 @@ test('an export skips a missing file or message, and reports that it is incomple
   jest.spyOn(History.prototype, 'sourcesWith').mockReturnValue([]);
   expect(await scene.copy(BOB, grant)).toEqual({
     'messages.txt': expect.stringContaining('INCOMPLETE'),
+    'activity.txt': '',
+    'account.txt': expect.any(String),
     why: expect.stringContaining('a damaged disk'),
   });
 });
