@@ -126,6 +126,20 @@ test('synod doctor probes all ports from all servers, and names a server that is
   expect(status).toBe(1);
 });
 
+test('synod doctor prints its report although the process that looks up names never answers, as on a very busy host', async () => {
+  const config = path.join(cluster.folder, 'with-names.json');
+  writeFileSync(config, readFileSync(cluster.config, 'utf8').replaceAll('127.0.0.1', 'busy.invalid'));
+  const stall = `const processes = process.getBuiltinModule('child_process'), { spawn } = processes;
+    processes.spawn = (node, _, options) => spawn(node, ['-e', 'process.on("message", () => {})'], options);`;
+  const env = { ...process.env, NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(stall)}` };
+  expect(await synod(['doctor', '--config', config], '', env)).toMatchObject({
+    stdout: expect.stringMatching(
+      /^problem +ports .* the lookup of the name is slow.*^warning +channels +.* not checked/ms,
+    ),
+    stderr: '',
+  });
+});
+
 test('a process that cannot serve passes /healthz, but fails /readyz', async () => {
   for (const name of ['server 2', 'server 3']) await cluster.signal(name, 'SIGKILL');
   for (const name of ['server 1', 'balancer']) await untilAnswer(name, 'readyz', /^503/);

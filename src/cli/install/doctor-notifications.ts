@@ -20,6 +20,10 @@ const NO_WATCHDOG = warning(
   'webhooks page through this chat, but nobody would be told if all its hosts were down',
   'set watchdog.url in cluster.json, as docs/how-to/monitor.md describes',
 );
+const NO_ANSWER = warning(
+  'the recorded delivery problems were not checked: the servers did not answer in time, or are not all upgraded',
+  'try again when they are up',
+);
 
 export async function checkNotifications(config: ClusterConfig): Promise<readonly Verdict[]> {
   const pagers = config.pagers.map((pager) => checkPager(config, pager));
@@ -71,10 +75,10 @@ async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]>
     session.get().query('channel-checkup', { hasMail: config.mail !== undefined }),
     config.watchdog ? [] : session.get().query('standby-list', { known: '' }),
   ]);
-  const [rows = [], lists = []] = (await Promise.race([queries, settledWithin(TIMEOUT_MS, queries)])) || [];
+  const [rows, lists = []] = (await Promise.race([queries, settledWithin(TIMEOUT_MS, queries)])) || [];
   session.close();
   await connection.transport.close();
-  // If the servers do not answer, report nothing here. The doctor's other checks already report servers that are down or outdated.
+  if (!rows) return [NO_ANSWER];
   const found = rows.map(({ text, advice, isProblem }) => (isProblem ? problem : warning)(text, advice));
   return lists.some(({ webhooks }) => webhooks.length > 0) ? [...found, NO_WATCHDOG] : found;
 }

@@ -4,13 +4,13 @@ import { portsOf } from '../../config/keys/holders';
 import { webAppAddress } from '../../config/keys/invitation-link';
 import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
-import { freshRandom, systemClock } from '../../lib/machine';
+import { freshRandom, settledWithin, systemClock } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
-import { checksOf, gatewaysOf } from '../../tools/monitor/checks';
+import { type ClusterReport, checksOf, gatewaysOf } from '../../tools/monitor/checks';
 import { checkHost } from '../../tools/monitor/checkup';
 import { diagnose, ELSEWHERE, type Host } from '../../tools/monitor/diagnosis';
-import { showFindings } from '../../tools/monitor/findings';
+import { type Finding, problem, showFindings, warning } from '../../tools/monitor/findings';
 import { addressesOf, probeWebApp } from '../../tools/monitor/web-probe';
 import { configOf, printResult, type ReportFlags } from '../common/context';
 import { serverKeys } from '../common/security';
@@ -20,6 +20,9 @@ import { fetchFullReport } from '../maintain/status';
 /** The interval at which a server is polled for the result of its host checks. */
 const POLL_MS = 200;
 const POLLS = 60;
+/** How long the report waits for a check. Each has shorter timeouts for its own steps. */
+const CHECK_MS = 90_000;
+const AGAIN = 'try again; if the hosts are very busy, find out why';
 
 /** Runs `synod doctor`. @returns the exit status: 0 if there are no findings, or only warnings */
 export async function doctor(flags: ReportFlags): Promise<number> {
@@ -31,19 +34,26 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
-  const [webApp, chatHosts, signIn, notifications, report, checkup, ...servers] = await Promise.all([
-    config.url ? probeWebApp(webAppAddress(config.url)) : undefined,
-    chatHostsOf(config),
-    oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc)),
-    import('./doctor-notifications').then(({ checkNotifications }) => checkNotifications(config)),
-    fetchFullReport(config, transport, keys),
-    checkHost(config, transport, withKey),
-    ...config.servers.map((server) => examine(config, server, transport)),
+  const unfinished: Finding[] = [];
+  const run = <Result>(subject: string, check: () => Promise<Result>) =>
+    finish(check, (why) => unfinished.push({ subject, ...problem(`a check could not be finished: ${why}`, AGAIN) }));
+  const { url } = config;
+  const [webApp, chatHosts = [], signIn, notifications, report, checkup, ...examined] = await Promise.all([
+    url ? run('web', () => probeWebApp(webAppAddress(url))) : undefined,
+    run('redundancy', () => chatHostsOf(config)),
+    oidc && run('sign-in', async () => (await import('./doctor-sign-in')).checkSignIn(config, oidc)),
+    run('channels', async () => (await import('./doctor-notifications')).checkNotifications(config)),
+    run('cluster', () => fetchFullReport(config, transport, keys)),
+    run('ports', () => checkHost(config, transport, withKey)),
+    ...config.servers.map((server) => run('cluster', () => examine(config, server, transport))),
   ]).finally(() => transport.close());
+  const servers = examined.filter((host) => host !== undefined);
+  const here = { name: 'this host', isServer: false, clock: { aheadMs: 0, errorMs: 0 } };
   const findings = diagnose({
-    hosts: [...servers, { name: 'this host', isServer: false, checkup, clock: { aheadMs: 0, errorMs: 0 } }],
+    hosts: [...servers, { ...here, checkup: checkup ?? 'silent' }],
+    unfinished: [...unfinished, ...(report ? unansweredIn(report) : [])],
     ports,
-    checks: checksOf(report, config, systemClock.wallMs()),
+    checks: report ? checksOf(report, config, systemClock.wallMs()) : [],
     chatHosts,
     electionTimeoutMs: limits.paxos.electionTimeoutMs,
     webApp,
@@ -53,6 +63,27 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   printResult(flags, findings, showFindings(findings));
   if (!servers.some(({ clock }) => clock)) return EXIT.unreachable;
   return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
+}
+
+/** Runs a check. One that fails or hangs must not cost the report of the others, so it only gives `onFailure` the reason. */
+async function finish<Result>(check: () => Promise<Result>, onFailure: (why: string) => void) {
+  const running = check().then(
+    (result) => ({ result }),
+    (error: Error) => error.message,
+  );
+  const outcome = await Promise.race([running, settledWithin(CHECK_MS, running)]);
+  if (typeof outcome === 'object') return outcome.result;
+  onFailure(outcome ?? `no result within ${CHECK_MS / 1000} s`);
+}
+
+/** The checks that are missing from a report because the servers have answered only its first request. */
+function unansweredIn({ servers, incidents, gaps }: ClusterReport): readonly Finding[] {
+  if (!servers.some((server) => 'pid' in server)) return [];
+  const late = (subject: string, why: string) => ({ subject, ...warning(`not checked: ${why}`, AGAIN) });
+  return [
+    ...(incidents ? [] : ['data', 'backup']).map((subject) => late(subject, 'the servers did not answer in time')),
+    ...(gaps ? [] : [late('paging', 'the servers did not answer in time, or are not all upgraded')]),
+  ];
 }
 
 /** For each IP address that the chat's DNS name resolves to, finds the host with that address. */

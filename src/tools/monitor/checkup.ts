@@ -4,6 +4,7 @@ import { type Port, portsOf } from '../../config/keys/holders';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
+import { settledWithin } from '../../lib/machine';
 import { VERSION } from '../../lib/version';
 import { answered, lookUp } from '../../protocol/transport/lookup';
 import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../../protocol/transport/names';
@@ -13,7 +14,7 @@ import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import type { Checkup, Reach } from '../../protocol/wire/peer';
 import type { DiskProbe } from './disk';
 
-/** The timeout for a TCP connection, and again for its handshake. */
+/** The timeout for the lookup of a name, for a TCP connection, and again for its handshake. */
 const CONNECT_MS = 2500;
 
 const REACH_OF_REFUSAL: Readonly<Record<RefusalReason, Reach>> = {
@@ -56,7 +57,8 @@ export async function checkHost(
 async function tryPort(port: Port, transport: Transport): Promise<Reach> {
   const { host, port: number } = partsOf(port.address) as HostAndPort;
   const { answer, slow } = isName(host) ? lookUp(host) : answered({ addresses: [host] });
-  const found = await Promise.race([answer, slow]);
+  // The process that looks up names reports a slow lookup itself, but on a busy host that process may be what is slow.
+  const found = await Promise.race([answer, slow, settledWithin(CONNECT_MS, answer)]);
   if (!found) return 'slow-name';
   if ('error' in found) return REACH_OF_REFUSAL[troubleOf(found.error)];
   const reached = await firstToAccept(found.addresses, number, AbortSignal.timeout(CONNECT_MS));

@@ -43,13 +43,15 @@ export interface Examination {
   readonly webApp?: WebProbe | undefined;
   readonly signIn?: readonly Verdict[] | undefined;
   readonly notifications?: readonly Verdict[] | undefined;
+  /** The checks that failed or timed out. No other line then says that their subject is ok. */
+  readonly unfinished?: readonly Finding[];
 }
 
 type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
 
 /** Lists the results of all checks, likely root causes first. Checks for which no data were collected are omitted. */
 export function diagnose(examination: Examination): readonly Finding[] {
-  const { hosts, ports, checks, electionTimeoutMs, webApp, signIn } = examination;
+  const { hosts, ports, checks, electionTimeoutMs, webApp, signIn, unfinished = [] } = examination;
   const about = (wanted: Check['subject']) => checks.filter(({ subject }) => subject === wanted);
   const checked = hosts.flatMap(({ name, isServer, checkup }) =>
     typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
@@ -77,7 +79,10 @@ export function diagnose(examination: Examination): readonly Finding[] {
     paging: about('paging'),
     channels: [...about('channels'), ...(examination.notifications ?? [])],
   };
-  return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ ...one, subject })));
+  return Object.entries(subjects).flatMap(([subject, verdicts]) => {
+    const open = unfinished.filter((one) => one.subject === subject);
+    return [...verdicts.filter((one) => fails(one) || open.length === 0), ...open].map((one) => ({ ...one, subject }));
+  });
 }
 
 const SAME_KEYS = 'copy the newest keys/public.json to all hosts';
