@@ -161,12 +161,18 @@ function isNohup({ _: program = '' }: NodeJS.ProcessEnv): boolean {
 }
 
 /**
- * Calls `act` when the foreman that started this process is gone. A killed foreman does not stop its processes. A
- * process that leads its own process group was not started by foreman, even if it has foreman's variables.
+ * The variable that foreman has set for this process; undefined if foreman has not started it. A process that leads its
+ * own process group was not started by foreman, even if it has foreman's variables.
  */
-export function onForemanGone(act: () => void): void {
+export function foremanVariable(): string | undefined {
   const variable = FOREMAN_VARIABLES.find((name) => process.env[name] !== undefined);
-  if (variable === undefined || groupOf(process.pid).group === process.pid) return;
+  return variable === undefined || groupOf(process.pid).group === process.pid ? undefined : variable;
+}
+
+/** Calls `act` when the foreman that started this process is gone. A killed foreman does not stop its processes. */
+export function onForemanGone(act: () => void): void {
+  const variable = foremanVariable();
+  if (variable === undefined) return;
   const parent = process.ppid;
   const check = () => {
     if (process.ppid === parent && isForemanThere(variable)) return;

@@ -15,7 +15,7 @@ import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { announce, setLogFormat } from '../../lib/log';
 import { ROOT } from '../../lib/version';
-import { type EndingSignal, isEnding, onForemanGone, onServiceSignal, signalStatus } from './lifetime';
+import { type EndingSignal, foremanVariable, isEnding, onForemanGone, onServiceSignal, signalStatus } from './lifetime';
 
 /** Exit statuses after which the child is not restarted, because that would not help. */
 const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
@@ -59,12 +59,15 @@ export type CommandLine = readonly [program: string, ...args: string[]];
  * help.
  * @param args the command and its options
  * @param commandLine the program and arguments that run that command
- * @returns the child's last exit status
+ * @returns the child's last exit status; under foreman, 0 if the child has stopped as it was asked to
  */
-export function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
+export async function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
   // Log in the same format as the supervised command, because both write to the same stream.
   if (/ --log[ =]json( |$)/.test(args.join(' '))) setLogFormat('json');
-  return watchOver(new Supervised('synod supervise', args.join(' '), commandLine));
+  const status = await watchOver(new Supervised('synod supervise', args.join(' '), commandLine));
+  // Foreman reports any other status than 0 as a failure, and node-foreman prints it as "exit code null".
+  const hasStopped = status === signalStatus('SIGINT') || status === signalStatus('SIGTERM');
+  return hasStopped && foremanVariable() !== undefined ? EXIT.ok : status;
 }
 
 /**

@@ -200,6 +200,32 @@ describe('the process supervisor', () => {
     expect(foreman.named('SIGTERM')).toHaveLength(1);
   });
 
+  it.each([
+    ['success if the child stops at the signal', 'exec sleep 600', 'Exited Successfully'],
+    [
+      'a failure if the child fails while it stops',
+      'trap "exit 3" INT; while :; do sleep 0.1; done',
+      'Exited with exit code',
+    ],
+  ])('after Ctrl-C, lets node-foreman report %s', async (_, script, report) => {
+    const folder = mkdtempSync(path.join(tmpdir(), 'synod-supervise-'));
+    const line = [process.execPath, SUPERVISOR, '/bin/sh', '-c', script.replace(/exec|while/, 'echo waiting; $&')];
+    writeFileSync(path.join(folder, 'Procfile'), `child: exec ${line.map(shellWord).join(' ')}\n`);
+    const foreman = spawn(process.execPath, [require.resolve('foreman/nf.js'), 'start'], {
+      cwd: folder,
+      detached: true,
+    });
+    const closed = once(foreman, 'close');
+    let output = '';
+    for (const stream of [foreman.stdout, foreman.stderr]) stream.on('data', (text) => (output += text));
+    await until('the child runs', () => output.includes('waiting')).finally(() =>
+      process.kill(-(foreman.pid as number), 'SIGINT'),
+    );
+    await closed;
+    rmSync(folder, { recursive: true });
+    expect(output).toContain(report);
+  });
+
   it('ends without starting a child if foreman has already ended', async () => {
     const wait = `(echo '{"event":"waiting","pid":'$$'}'; sleep 0.3; exec "$@") & wait`;
     const foreman = new Running('/bin/sh', ['-c', wait, 'sh', ...SUPERVISE, 'serve'], { PS: 'server1.1' });
