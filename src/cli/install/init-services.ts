@@ -29,8 +29,12 @@ export const OPTION_OF: Readonly<Record<string, string>> = {
   'watchdog.url': '--watchdog',
 };
 
-/** The settings for cluster.json, not yet validated. */
+/** The settings for cluster.json, not yet validated. @throws ExitError for the URL of an ntfy topic, which is a valid URL */
 export function servicesOf({ backup, mail, mailFrom, ntfy, pushover, pagerWebhook, watchdog }: ServiceFlags) {
+  if (/^https?:\/\/[^/]+\/+[^/?]/i.test(ntfy ?? ''))
+    throw usageError(
+      "--ntfy: give the server's URL without a topic, such as https://ntfy.sh; each person gets their own topic",
+    );
   const at = (url: string | undefined) => (url === undefined ? undefined : { url });
   const pagers = { ntfy: at(ntfy), pushover: pushover === true ? {} : at(pushover), webhook: at(pagerWebhook) };
   // In the file, a relative folder would be relative to the file. What looks like an address is left for the schema to judge.

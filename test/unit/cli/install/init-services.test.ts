@@ -51,6 +51,7 @@ test.each<[Partial<InitFlags>, string]>([
   [{ ...mail, mail: 'smtp://chat:hidden@mail.example.org' }, '--mail: '],
   [mail, 'SYNOD_MAIL_PASSWORD: '],
   [{ ntfy: 'ntfy.sh' }, '--ntfy: '],
+  [{ ntfy: 'https://ntfy.sh/hidden' }, '--ntfy: '],
   [{ pushover: true }, 'SYNOD_PUSHOVER_TOKEN: '],
   [{ pagerWebhook: 'ftp://hidden' }, '--pager-webhook: '],
   [{ watchdog: 'watch.example.org/hidden' }, '--watchdog: '],
