@@ -257,6 +257,26 @@ test('a chat is restored from the old versions after all objects were deleted, a
   expect(await must('new', ['backup', '--check', at('new/keys/recovery.key')])).toContain('1 message');
 });
 
+test("overwritten objects are read from the bucket's old versions with a warning, and an overwritten restore point is listed as such", async () => {
+  bucket.isVersioned = true;
+  await init(1440, '--servers', '1');
+  start('mine', s3);
+  await until('the first backup', () => bucket.points > 0);
+  await stop('mine');
+  const overwrite = (kind: string) => {
+    for (const key of [...bucket.objects.keys()]) if (key.includes(kind)) bucket.put(key, Buffer.from('overwritten'));
+  };
+  const read = (...args: string[]) =>
+    synod([...args, at('mine/keys/recovery.key')], '', { ...process.env, TMPDIR: folder });
+
+  overwrite('objects');
+  const warning = expect.stringContaining("were overwritten, and are read from the bucket's old versions");
+  expect(await read('export')).toMatchObject({ status: 0, stderr: warning });
+  expect(await read('backup', '--check')).toMatchObject({ status: 65, stderr: warning });
+  overwrite('points');
+  expect((await read('backup', '--list')).stdout).toContain('overwritten');
+});
+
 test('only one of three hosts writes to the bucket, and another takes over when that host is gone', async () => {
   const names = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
   await init(0.05, '--hosts', names.join());

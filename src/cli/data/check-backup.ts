@@ -98,7 +98,7 @@ async function restoreAsTest(destination: Destination, logIds: readonly string[]
   const fail = (what: string) => {
     throw new ExitError(EXIT.data, `${what}; run synod backup, and check again`);
   };
-  const options = { progress: showProgress, warn: fail, logIds };
+  const options = { progress: showProgress, warn: fail };
   if (!(destination instanceof FolderDestination)) await readSetup(destination, options);
   const restoreInto = async (folder: string) => {
     const dataDir = path.join(folder, 'server');

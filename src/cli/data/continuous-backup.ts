@@ -6,6 +6,7 @@
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type BackupHealth, restoreTestOf } from '../../chat/values/backup-report';
+import { DAY_MS } from '../../chat/values/limits';
 import { recoveryFileOf } from '../../config/keys/recovery-file';
 import { type BackupConfig, type ClusterConfig, isBucket } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
@@ -195,9 +196,20 @@ async function run(writer: Writer, transport: Connecting, health: Health, isSche
   await recordBackup(config, transport, { server: tail.status.id, round: tail.status.applied }, report);
   // The next run may succeed before anybody has noticed. A failed restore test stays visible until a test succeeds.
   if (loss) await recordResult(config, transport, restoreTestOf(subject), loss);
-  if (loss ?? pruningError) throw loss ?? pruningError;
+  const failure = loss ?? pruningError ?? wrongTimeOf(newest, tail.wallMs, to);
+  if (failure) throw failure;
   const added = point ? `added the restore point ${timeOf(newest)}` : `nothing has changed since ${timeOf(newest)}`;
   return `${to}: ${added}; wrote ${formatBytes(points.writtenBytes)}. The oldest restore point is ${timeOf(points.all[0] ?? newest)}`;
+}
+
+/** A restore point's time is never before that of an earlier one, so after a clock was far ahead, all have a wrong time. */
+function wrongTimeOf(newest: RestorePoint, nowMs: number, to: string): ExitError | undefined {
+  if (newest.timeMs < nowMs + DAY_MS) return undefined;
+  const what = `the chat is backed up, but under the future time ${timeOf(newest)}, so no restore point expires, and --at misses the new ones`;
+  return new ExitError(
+    EXIT.data,
+    `${to}: ${what}; correct the servers' clocks, and if they are right, point backup.to elsewhere`,
+  );
 }
 
 /** Refuses to write with a recovery key that was replaced, because somebody who must not read the backup may have it. */

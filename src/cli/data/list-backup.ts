@@ -32,7 +32,7 @@ async function describe(points: RestorePoints, point: RestorePoint): Promise<str
   const hasOlderKey = points.destinationOf(manifest) !== points.destination;
   const notes = [
     complete.index.files.some((name) => name.endsWith(DAMAGED)) ? 'has placeholders for lost messages' : 'complete',
-    ...(points.needsOldVersions(complete) ? ["deleted, but in the bucket's old versions"] : []),
+    ...(points.needsOldVersions(complete) ? ["deleted or overwritten, but in the bucket's old versions"] : []),
     ...(hasOlderKey ? ['has an older recovery key'] : []),
   ];
   return lineOf(...known, hasOlderKey ? '-' : formatBytes(bytesOf(points, complete)), notes.join('; '));

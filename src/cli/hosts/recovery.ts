@@ -7,6 +7,7 @@
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { VERSION_0_6 } from '../../chat/values/cluster';
 import { channelSecretFiles } from '../../config/keys/channel-secrets';
 import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { makeKeyFor } from '../../config/keys/generate';
@@ -29,7 +30,13 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { systemClock } from '../../lib/machine';
 import type { Destination } from '../../tools/backup/destination';
 import { inFolder } from '../../tools/backup/folder';
-import { chooseRestorePoint, noRestorePoint, openForReading, type ReadOptions } from '../../tools/backup/reading';
+import {
+  chooseRestorePoint,
+  noRestorePoint,
+  openForReading,
+  type ReadOptions,
+  warnOfOverwriting,
+} from '../../tools/backup/reading';
 import {
   bucketOf,
   hasRestorePoints,
@@ -39,6 +46,8 @@ import {
 } from '../common/backup-source';
 import { type ConfigFlags, tell } from '../common/context';
 import { usageError } from '../common/errors';
+import { requestMembers } from '../common/server-requests';
+import { withServers } from '../data/backup-reports';
 import { FILE, KEYS } from './host-folders';
 
 /** The content of `cluster.json`, and the text of each file for the folder `keys`. */
@@ -85,6 +94,7 @@ export async function replaceRecoveryKey(config: ClusterConfig): Promise<string>
   const { file, keys } = earlier;
   if (!hasAllKeys(config))
     throw usageError(`${file}: is only one host's copy; run this command in the folder that synod init made`);
+  await requireUpgraded(config);
   const key = await newKey((keys[0]?.createdMs ?? 0) + 1);
   const recovery = { ...earlier, settings: { ...earlier.settings, ...settingsInEnvironment() }, keys: [key, ...keys] };
   // Try the credentials and the older keys before the file is changed.
@@ -98,6 +108,15 @@ export async function replaceRecoveryKey(config: ClusterConfig): Promise<string>
       ? 'WARNING: whoever has the old file can still delete the backup. Put new AWS_ credentials into this file, and revoke the old ones.'
       : "The file now has the bucket's credentials from your environment. Afterwards revoke the old ones.",
   ].join('\n');
+}
+
+/** Version 0.5.0 reads only the first key of a recovery file, so its backups would fail. Stopped servers cannot be asked. */
+async function requireUpgraded(config: ClusterConfig): Promise<void> {
+  const ids = config.servers.map(({ id }) => id);
+  const reports = await withServers(config, (transport) => requestMembers(config, ids, transport));
+  if (reports.length === 0 || reports.some(({ version }) => version >= VERSION_0_6)) return;
+  const why = 'not all hosts are upgraded, and one with version 0.5.0 could not back up with a new key';
+  throw new ExitError(EXIT.failure, `${recoveryFileOf(config)}: ${why}; finish the upgrade, and try again`);
 }
 
 /** @param earliestMs the key's time is at least this, so that it counts as newer even if the clock has gone back */
@@ -161,8 +180,9 @@ export async function readSetup(destination: Destination, options: ReadOptions):
   const chosen = await chooseRestorePoint(points, { ...options, warn: () => {} });
   if (!chosen) throw noRestorePoint(points, options);
   const content = await points.read(chosen.manifest.setup ?? '', chosen.manifest);
+  warnOfOverwriting(points, chosen, options);
   if (content) return Setup.parse(JSON.parse(Buffer.from(content).toString()));
-  const advice = 'run synod backup again, or give --at an earlier time';
+  const advice = 'run synod backup again, or restore an earlier state with --at';
   throw new ExitError(EXIT.data, `${destination.place}: the backup's copy of the keys is damaged; ${advice}`);
 }
 

@@ -4,16 +4,16 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { lstat, readdir, rm } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
-import { errorCode, scratchParent } from '../../lib/files';
+import { scratchParent } from '../../lib/files';
 import { formatDuration } from '../../lib/format';
 import { logOf } from '../../lib/log';
 import { systemTimers, type Timers } from '../../lib/machine';
+import { removeOwnFolders } from '../../lib/scratch';
 import { type CommandLine, spawnBound } from '../common/supervise';
 
 /** How often to check whether a backup is due. Polling picks up an interval that a reload has changed. */
@@ -74,7 +74,8 @@ export async function keepTestingRestores(
 ): Promise<never> {
   const parent = scratchParent();
   const prefix = `synod-restore-test-${createHash('sha256').update(owner).digest('hex').slice(0, 12)}-`;
-  await removeScratch(parent, prefix);
+  const removeScratch = () => removeOwnFolders(parent, (name) => name.startsWith(prefix));
+  await removeScratch();
   for (let lastMs = performance.now(); ; await sleep(POLL_MS)) {
     const backup = configNow();
     if (!backup) lastMs = performance.now();
@@ -82,20 +83,8 @@ export async function keepTestingRestores(
     if (performance.now() < lastMs + minutes * 60_000) continue;
     const TMPDIR = path.join(parent, prefix + randomUUID());
     await runBackup(commandLine, { ...variables, TMPDIR }, systemTimers, RESTORE_TEST);
-    await removeScratch(parent, prefix);
+    await removeScratch();
     lastMs = performance.now();
-  }
-}
-
-/** Deletes this user's folders in `parent` whose names start with `prefix`. Other users can create such names too. */
-async function removeScratch(parent: string, prefix: string): Promise<void> {
-  const names = await readdir(parent).catch(() => []);
-  for (const folder of names.filter((name) => name.startsWith(prefix)).map((name) => path.join(parent, name))) {
-    try {
-      if ((await lstat(folder)).uid === process.getuid?.()) await rm(folder, { recursive: true, force: true });
-    } catch (error) {
-      log.warn(`${folder}: cannot be deleted (${errorCode(error)}); delete it, because it may hold a copy of the chat`);
-    }
   }
 }
 

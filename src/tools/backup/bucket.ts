@@ -49,6 +49,7 @@ export class Bucket implements Destination {
   readonly place: string;
   readonly keyMs: number;
   readonly withOlderKey: Destination | undefined;
+  hasReadOldVersion = false;
   private readonly identity: string;
   private readonly client: S3Client;
   private readonly bucket: string;
@@ -128,7 +129,9 @@ export class Bucket implements Destination {
       if (!this.usesOldVersions || !isIntact || (current && isIntact(current))) return current;
       for await (const version of allVersions(this.client, { Bucket, Prefix: Key })) {
         const other = version.Key === Key && (await this.decrypted(Key, version.VersionId));
-        if (other && isIntact(other)) return other;
+        if (!other || !isIntact(other)) continue;
+        this.hasReadOldVersion = true;
+        return other;
       }
       return current;
     });

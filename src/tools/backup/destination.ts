@@ -35,6 +35,8 @@ export interface Destination {
   readonly withOlderKey?: Destination | undefined;
   /** Whether an old version is read in place of an object that is deleted or damaged. A writer repairs such objects instead. */
   readonly usesOldVersions?: boolean;
+  /** Whether `read` has returned an old version because the current one was not intact. */
+  readonly hasReadOldVersion?: boolean;
   /** The key under which an object is stored. A restore point's manifest is stored under its plain name. */
   keyOf(name: string): string;
   /**

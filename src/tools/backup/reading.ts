@@ -5,9 +5,12 @@
 
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { HOUR_MS } from '../../chat/values/limits';
+import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
 import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
 import { errorCode, scratchParent } from '../../lib/files';
+import { systemClock } from '../../lib/machine';
+import { processMark, stateOfProcess } from '../../lib/processes';
+import { removeOwnFolders } from '../../lib/scratch';
 import { UNBOUNDED, unpack } from '../../protocol/wire/msgpack';
 import { openStored } from '../../store/data-folder/load';
 import { isContentOf } from '../../store/journal/files';
@@ -23,11 +26,6 @@ const WRITING_MS = 2 * HOUR_MS;
 export interface ReadOptions {
   /** Ignore restore points after this time, in milliseconds since 1970. */
   readonly atMs?: number | undefined;
-  /**
-   * The log IDs of the running cluster, if known. A restore point with one of these IDs is known to be from the right
-   * cluster, so it is used even if another cluster has written to the same backup (see `refuseFork`).
-   */
-  readonly logIds?: readonly string[];
   readonly progress: Progress;
   /** Called with a warning for the user if a restore point was skipped, or lacks messages. */
   readonly warn: (text: string) => void;
@@ -53,7 +51,7 @@ export async function openForReading(destination: Destination, { atMs }: ReadOpt
  * @throws ExitError
  */
 export async function chooseRestorePoint(points: RestorePoints, options: ReadOptions): Promise<Complete | undefined> {
-  const { atMs = Infinity, logIds, warn } = options;
+  const { atMs = Infinity, warn } = options;
   const { place } = points.destination;
   const candidates = await withoutOutdated(points, pointsUpTo(points, options));
   let skipped: string | undefined;
@@ -69,7 +67,7 @@ export async function chooseRestorePoint(points: RestorePoints, options: ReadOpt
       warn(
         `${place}: the restore point of ${timeOf(point)} was deleted or overwritten, and is read from the bucket's old versions`,
       );
-    if (point.timeMs !== atMs && !logIds?.includes(chosen.manifest.logId)) await refuseFork(points, chosen, candidates);
+    if (point.timeMs !== atMs) await refuseFork(points, chosen, candidates);
     return chosen;
   }
   return undefined;
@@ -127,7 +125,11 @@ async function refuseFork(
     if (generation <= chosen.manifest.generation || !(await points.ifComplete(point))) continue;
     const choice = `--at ${timeOf(point)} for the restored cluster, or --at ${timeOf(chosen.point)} for the original`;
     const what = 'a restored cluster and its original have both written to this backup, and their messages may differ';
-    throw new ExitError(EXIT.data, `${points.destination.place}: ${what}; give ${choice}`);
+    const remedy = `stop the cluster that you do not want. If that is the restored one, delete its restore points from the folder points; synod backup --list shows them with generation ${generation}`;
+    throw new ExitError(
+      EXIT.data,
+      `${points.destination.place}: ${what}, so a restore needs ${choice}. To end that, ${remedy}`,
+    );
   }
 }
 
@@ -167,6 +169,7 @@ export async function withRestorePoint<Result>(
       await download(points, chosen, folder, progress);
       const backup = new Backup(folder, files, progress, undefined, place);
       await replayRestorePoint(points, chosen, backup, options);
+      warnOfOverwriting(points, chosen, options);
       return await use(backup);
     } finally {
       await files.close();
@@ -174,10 +177,19 @@ export async function withRestorePoint<Result>(
   });
 }
 
-/** Gives `use` a private temporary folder. @throws ExitError */
+/** A listing does not show which objects were overwritten, so call this after reading them. */
+export function warnOfOverwriting(points: RestorePoints, chosen: Complete, { warn }: ReadOptions): void {
+  const { place, hasReadOldVersion } = points.destinationOf(chosen.manifest);
+  // For a restore point that needs old versions anyway, `chooseRestorePoint` has warned.
+  if (hasReadOldVersion && !points.needsOldVersions(chosen))
+    warn(`${place}: objects of ${timeOf(chosen.point)} were overwritten, and are read from the bucket's old versions`);
+}
+
+/** Gives `use` a private temporary folder. Also deletes the folders that killed commands have left. @throws ExitError */
 export async function withScratch<Result>(use: (folder: string) => Promise<Result>): Promise<Result> {
   const parent = scratchParent();
-  const folder = inScratch(parent, () => mkdtempSync(path.join(parent, 'synod-backup-')));
+  await removeOwnFolders(parent, isAbandoned);
+  const folder = inScratch(parent, () => mkdtempSync(path.join(parent, `synod-backup-${processMark(process.pid)}-`)));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   // A decrypted copy must not stay behind, however the command ends.
   const onSignal = (signal: NodeJS.Signals) => {
@@ -193,6 +205,13 @@ export async function withScratch<Result>(use: (folder: string) => Promise<Resul
     for (const signal of ENDING_SIGNALS) process.off(signal, onSignal);
     remove();
   }
+}
+
+/** Whether a folder is the temporary one of a command that has ended. After a reboot, or for another container, only its age tells. */
+function isAbandoned(name: string, changedMs: number): boolean {
+  const [, mark] = /^synod-backup-(\w+-\d+-\d+)-\w+$/.exec(name) ?? [];
+  const state = mark && stateOfProcess(mark);
+  return state === 'gone' || (state === 'unknown' && changedMs < systemClock.wallMs() - DAY_MS);
 }
 
 /** Downloads a restore point's files, and skips unreadable ones. `Backup.load` reports those, and a repair can use the rest. */
@@ -231,7 +250,7 @@ async function replayRestorePoint(
   const damage = (what: string) =>
     new ExitError(
       EXIT.data,
-      `${place}: cannot use the restore point of ${timeOf(point)}: ${what}; run synod backup, or choose an earlier one with --at`,
+      `${place}: cannot use the restore point of ${timeOf(point)}: ${what}; run synod backup, or restore an earlier one with --at`,
     );
   options.progress('replaying the log');
   const start = index.snapshot && (await openStored(backup.files, index.snapshot));

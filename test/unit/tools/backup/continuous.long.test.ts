@@ -365,13 +365,12 @@ test('if the original chat writes to a backup after it was restored, reading the
   const earlier = [...posted];
   expect(await textsIn(folder)).toEqual(earlier);
   await post(1);
-  const { point: stale, tail } = await backUp(folder);
+  const { point: stale } = await backUp(folder);
   const [one, other] = [restored, stale as RestorePoint].map(({ timeMs }) => new Date(timeMs).toISOString());
   for (const atMs of [undefined, Date.now() + DAY_MS])
     await expect(textsIn(folder, { atMs })).rejects.toThrow(`--at ${one} for the restored cluster, or --at ${other}`);
   expect(await textsIn(folder, { atMs: restored.timeMs })).toEqual(earlier);
   expect(await textsIn(folder, { atMs: stale?.timeMs })).toEqual(posted);
-  expect(await textsIn(folder, { logIds: [tail.status.logId] })).toEqual(posted);
 });
 
 test('the error that asks to choose between the original and the restored chat suggests a readable restore point', async () => {
