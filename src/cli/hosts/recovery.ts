@@ -44,10 +44,10 @@ import {
   type RestorePointFlags,
   readOptionsOf,
 } from '../common/backup-source';
-import { type ConfigFlags, tell } from '../common/context';
+import { type ConfigFlags, tell, transportOf } from '../common/context';
 import { usageError } from '../common/errors';
+import { serverKeys } from '../common/security';
 import { requestMembers } from '../common/server-requests';
-import { withServers } from '../data/backup-reports';
 import { FILE, KEYS } from './host-folders';
 
 /** The content of `cluster.json`, and the text of each file for the folder `keys`. */
@@ -113,7 +113,8 @@ export async function replaceRecoveryKey(config: ClusterConfig): Promise<string>
 /** Version 0.5.0 reads only the first key of a recovery file, so its backups would fail. Stopped servers cannot be asked. */
 async function requireUpgraded(config: ClusterConfig): Promise<void> {
   const ids = config.servers.map(({ id }) => id);
-  const reports = await withServers(config, (transport) => requestMembers(config, ids, transport));
+  const transport = transportOf(config, serverKeys(config).security);
+  const reports = await requestMembers(config, ids, transport).finally(() => transport.close());
   if (reports.length === 0 || reports.some(({ version }) => version >= VERSION_0_6)) return;
   const why = 'not all hosts are upgraded, and one with version 0.5.0 could not back up with a new key';
   throw new ExitError(EXIT.failure, `${recoveryFileOf(config)}: ${why}; finish the upgrade, and try again`);
