@@ -23,7 +23,7 @@ export function readersOf(model: ChatModel, room: string, from: string): string 
   if (fold(room) === fold(from)) return undefined;
   if (isConversation(room)) return 'the people in that direct message';
   if (room === AUDIT_ROOM) return 'admins';
-  return findRoom(model, room)?.row?.private ? `members of #${room}` : undefined;
+  return findRoom(model, room)?.isPrivate ? `members of #${room}` : undefined;
 }
 
 /** Warns that some who get the draft may not see the messages that it forwards, quotes or links to. */

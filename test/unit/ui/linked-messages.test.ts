@@ -170,6 +170,12 @@ describe('a draft that forwards a message', () => {
     expect(notesFor(draft)).toBe(`Only ${readers} can see the linked message. For the others, paste its text.`);
   });
 
+  test('from a room that has just been made private has that note too', () => {
+    const option = roomEvent({ room: 'dev', event: 'option', option: 'invite-only', position: 60 });
+    const { chat } = inDev().hear(sidebar({ room: 'dev' }), option).show(1).type('synod://dev/40');
+    expect(inputNotes(chat).join()).toContain('Only members of #dev');
+  });
+
   test('from a public room, or within a private one, has no note', () => {
     expect(notesFor('synod://dev/40', inDev(), false)).toBe('');
     expect(notesFor('synod://lobby/40', inDev().hear(sidebar({ room: 'lobby', private: true })))).toBe('');

@@ -292,7 +292,7 @@ const settings = query('settings', {
 /** For each room option, the text of the event for turning it on and for turning it off. */
 const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: string]>> = {
   'invite-only': [
-    'made this room private: only people who are invited can join and see it',
+    'made this room private: only invited people can join and see it',
     'opened this room to everybody',
   ],
   announcements: [
