@@ -50,7 +50,7 @@ async function compareBuilds(): Promise<string> {
   const columns = [' '.repeat(width), 'this build', ...(against ? [against.padStart(8), 'ratio'] : [])];
   const rows = Array.from(here, ([name, value]) => {
     const other = there?.get(name);
-    const compared = other === undefined ? [] : [rounded(other), other > 0 ? (value / other).toFixed(2) : ''];
+    const compared = other === undefined ? [] : [rounded(other), other > 0 ? (value / other).toPrecision(2) : ''];
     return tableLine(columns, [name.padEnd(width), rounded(value), ...compared]);
   });
   return `CPU, memory and disk are per server.\n\n${tableHead(columns)}${rows.join('\n')}`;

@@ -33,7 +33,7 @@ export interface Cost {
   readonly refusal: string | undefined;
 }
 
-const UNLIMITED = { answerBytesAtOnce: 1e12, answerBytesPerTick: 1e12, postBurst: 1e9 };
+const UNLIMITED = { answerBytesAtOnce: 1e12, answerBytesPerTick: 1e12, postsPerSecond: 1e6, postBurst: 1e9 };
 const TICK_MS = 10;
 /** A request that has no response after this many ticks fails the benchmark. */
 const MAX_TICKS = 3000;

@@ -24,7 +24,7 @@ import { messageAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { AssignedClient } from '../state/assigned';
 import type { ServerContext } from '../state/context';
-import { MATCHING_COST } from '../state/query-queue';
+import { MATCHING_COST, STEP_BYTES } from '../state/query-queue';
 import {
   entriesOf,
   mayNotify,
@@ -139,25 +139,26 @@ export class MessageChecks {
     let isLate = false;
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.context.chat.lastErasure.round;
-      const finish = (readBytes: number) => {
-        done(readBytes);
+      const finish = (readBytes = 0, steps = 0) => {
+        done(readBytes + STEP_BYTES * steps);
         isDone = true;
         if (!isLate) return;
         this.shift(waiting);
         this.next(client, waiting);
       };
-      const onFound = (found: Found, readBytes: number) => {
+      const onFound = (found: Found, readBytes?: number, steps?: number) => {
         const plans = resolveHandovers(this.context.chat, actor, group, this.context.logClock.now.time);
         if (work !== 'look-up' && found.resolved.length + plans.length === 0) this.onChecked(client, group, bytes);
         else this.propose(client, { group, erasedAt, ...found, plans });
-        finish(readBytes);
+        finish(readBytes, steps);
       };
-      const parse = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, actor, group) }, 0);
+      const parse = (readBytes?: number, steps?: number) =>
+        onFound({ messages: [], resolved: resolveTexts(this.context.chat, actor, group) }, readBytes, steps);
       if (work === 'repeat') {
         this.onChecked(client, group);
-        finish(0);
+        finish();
       } else if (work === 'parse') parse();
-      else if (!files.read(() => this.lookUp(actor, group), onFound, parse)) finish(0);
+      else if (!files.read(() => this.lookUp(actor, group), onFound, parse)) finish();
     };
     this.waiting.set(client, waiting);
     // Charge for the worst case, in which the text contains a keyword of every person who has keywords.

@@ -11,6 +11,7 @@ import { alert } from '../../unit/chat/monitor';
 import { code } from '../../unit/chat/world';
 import { LIMITS, ServerHarness, say, WALL_START_MS } from '../../unit/server/harness';
 import { searchRequest } from '../../unit/store/search/in-memory';
+import type { CoreInternals } from '../simulator/checks';
 
 const ANN = 1;
 const BOB = 2;
@@ -174,4 +175,18 @@ test.each([
   });
   await scene.ask(searchRequest('tulip'));
   expect((await scene.ask(history('lobby'))) > 0).toBe(isNextDelayed);
+});
+
+test('a reply is charged for the messages that are decoded to find the one it answers, also if no file is read', async () => {
+  const scene = new Scene();
+  await scene.post(ANN, { type: 'join', room: 'short' }, { type: 'join', room: 'large' }, say('hi', 'short'));
+  await scene.post(ANN, ...times(100, () => say('hi', 'large')));
+  const { checks } = (scene.core as unknown as CoreInternals).context;
+  const charge = jest.spyOn(checks as unknown as { charge(reader: object, queue: object, bytes: number): void }, 'charge');
+  const costOfReply = async (room: string) => {
+    charge.mockClear();
+    await scene.post(ANN, reply(room, 'hello'));
+    return charge.mock.calls.reduce((sum, [, , bytes]) => sum + bytes, 0);
+  };
+  expect(await costOfReply('large')).toBeGreaterThan(await costOfReply('short'));
 });
