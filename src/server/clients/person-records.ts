@@ -27,6 +27,7 @@ import { Timelines } from '../../chat/rules/timelines';
 import { visibleAuthor } from '../../chat/rules/visibility';
 import { AlertGroups } from '../../chat/state/alerts';
 import { Credentials, isLink } from '../../chat/state/credentials';
+import { Heartbeats } from '../../chat/state/heartbeats';
 import { PagingSettings, TrackedAlerts, toWallTime } from '../../chat/state/paging';
 import { People, type Person } from '../../chat/state/people';
 import { Rooms } from '../../chat/state/rooms';
