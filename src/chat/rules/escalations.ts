@@ -62,6 +62,12 @@ export const UrgentMessages = table('urgentMessages', {
   since: VERSION_0_5,
 });
 
+/** Whether the round that was just applied has begun an escalation, or taken its next step. */
+export function hasJustPaged(state: ChatState): boolean {
+  const { changes } = state.table(UrgentMessages);
+  return changes.some(({ before, after }) => after?.state === 'waiting' && after.dueAt !== before?.dueAt);
+}
+
 /**
  * The people who have chosen that urgent messages respect their pauses, quiet hours and muted rooms, like any other
  * message.

@@ -90,8 +90,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly skipsMentionChecks?: boolean;
   /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;
-  /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
-  readonly onPushesDue?: () => void;
+  /** For a gateway that sends push notifications: called when it should poll again. `isPage`: somebody has just been paged. */
+  readonly onPushesDue?: (isPage: boolean) => void;
   /** The same for its standby list. */
   readonly onStandbyDue?: (() => void) | undefined;
 }
@@ -765,7 +765,8 @@ export class ClientSession {
       case 'sidebar-changed':
         return this.sidebar.onChanged(message.room);
       case 'pushes-due':
-        return this.options.onPushesDue?.();
+      case 'page-due':
+        return this.options.onPushesDue?.(message.type === 'page-due');
       case 'standby-due':
         return this.options.onStandbyDue?.();
       case 'error':

@@ -29,7 +29,7 @@ import { ReceiptPoller } from './receipt-poller';
 import { StallWatch } from './stall-watch';
 
 export interface SenderOptions {
-  readonly connect: (hooks: SessionHooks & { readonly onPushesDue: () => void }) => Client;
+  readonly connect: (hooks: SessionHooks & { readonly onPushesDue: (isPage: boolean) => void }) => Client;
   /** The public key with which the Web Push channel signs. */
   readonly vapid: string;
   /** The channels that this gateway is configured for. */
@@ -118,7 +118,11 @@ export class OutboxSender {
   }
 
   private open(): void {
-    const onPushesDue = () => this.querySoon();
+    const onPushesDue = (isPage = false) => {
+      // A page does not wait for the end of the pause between polls.
+      if (isPage) this.sentMs = Number.NEGATIVE_INFINITY;
+      this.querySoon();
+    };
     let client!: Client;
     const connect = (hooks: SessionHooks) => {
       client = this.options.connect({ ...hooks, onPushesDue });

@@ -166,9 +166,11 @@ export class Gateways {
   }
 
   tick(): void {
-    for (const { toSubscribe } of this.attached.values())
+    for (const { toSubscribe, window } of this.attached.values()) {
+      window.tick(this.context.nowMs());
       for (const client of toSubscribe.splice(-SUBSCRIBED_PER_TICK))
         if (client.person !== '') this.sync.subscribe(client, [...OWN_SETTINGS, BRANDING]);
+    }
   }
 
   private heartbeat(own: AssignedClient, gateway: AttachedGateway): void {

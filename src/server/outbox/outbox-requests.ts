@@ -16,6 +16,7 @@ import { TransactionalMails } from '../../chat/features/outbox/mail-state';
 import { isRemoved, Pagers } from '../../chat/features/outbox/pager-state';
 import { ChannelOffers, presentOffer, senderOf } from '../../chat/features/outbox/senders';
 import { ACTIVE_MS } from '../../chat/features/outbox/web-push';
+import { hasJustPaged } from '../../chat/rules/escalations';
 import type { Applied } from '../../chat/state/applied';
 import { type EventRun, eventsOf, runOf } from '../../chat/values/events';
 import { CHANNEL_NAMES, CHANNELS, type ChannelName } from '../../chat/values/outbox';
@@ -95,6 +96,7 @@ export class OutboxRequests {
     const { size } = chat.table(Contacts);
     const touched = size > 0 ? touchedContacts(chat) : [];
     const isStandbyDue = hasNewStandbyList(chat);
+    const isPageDue = hasJustPaged(chat);
     for (const [client, gateway] of this.gateways) {
       if (clients.get(client.assignment) !== client) {
         this.gateways.delete(client);
@@ -103,6 +105,7 @@ export class OutboxRequests {
       const { backlogs } = gateway;
       if (isStandbyDue && gateway.isUpgraded) sendTo(client, { type: 'standby-due' });
       for (const { people } of backlogs.values()) for (const person of touched) people.add(person);
+      if (isPageDue && gateway.isUpgraded && backlogs.size > 0) this.announcePage(client);
       const hasWork =
         (backlogs.size > 0 && touched.length > 0) ||
         (backlogs.has('web-push') && size > 0 && runs.length > 0) ||
@@ -111,6 +114,12 @@ export class OutboxRequests {
       gateway.isWaiting = false;
       sendTo(client, { type: 'pushes-due' });
     }
+  }
+
+  /** Clears the way for a page: the gateway polls without its usual pause, and bulk answers to it wait (ADR 110). */
+  private announcePage(client: AssignedClient): void {
+    client.via?.gateway.window.pause(this.context.nowMs());
+    this.context.sendTo(client, { type: 'page-due' });
   }
 
   /** @param isUpgraded false if the poll was that of 0.5.0 */

@@ -14,6 +14,10 @@ export const BULK_TYPES = new Set(['read', 'page', 'history', 'thread', 'search'
 const MARKS_PER_WINDOW = 4;
 /** Small answers are marked at most this often. Their confirmations are the quickest, so they measure the round trip best. */
 const PROBE_INTERVAL_MS = 1000;
+/** How long the window closes for a page. That is about the time in which an idle gateway fetches a page and hands it to a nearby service. */
+const PAUSE_MS = 40;
+/** The window closes at most this often, so that no number of pages can starve the readers. */
+const PAUSE_INTERVAL_MS = 200;
 
 export class RelayWindow {
   private sentBytes = 0;
@@ -23,6 +27,8 @@ export class RelayWindow {
   private timedMark: typeof this.lastMark | undefined;
   /** The quickest round trip so far. It stays undefined for a gateway of 0.5.0, which confirms nothing. */
   private quickestMs: number | undefined;
+  private isPaused = false;
+  private pausedAtMs = Number.NEGATIVE_INFINITY;
   /** For each budget owner who waits for the window, the function that starts their queries. */
   private readonly waiting = new Map<string, () => void>();
   /** How many bytes each budget owner has had more than a newcomer. Those who are not ahead have no entry. */
@@ -31,9 +37,23 @@ export class RelayWindow {
   constructor(private readonly limits: Pick<ServerLimits, 'relayWindowBytes' | 'relayBytesPerMs'>) {}
 
   get isFull(): boolean {
+    if (this.isPaused) return true;
     if (this.quickestMs === undefined) return false;
     const { relayWindowBytes, relayBytesPerMs } = this.limits;
     return this.sentBytes - this.confirmedBytes >= relayWindowBytes + relayBytesPerMs * this.quickestMs;
+  }
+
+  /** Closes the window for a moment, because the gateway has a page to send. */
+  pause(nowMs: number): void {
+    if (nowMs - this.pausedAtMs < PAUSE_INTERVAL_MS) return;
+    this.isPaused = true;
+    this.pausedAtMs = nowMs;
+  }
+
+  tick(nowMs: number): void {
+    if (!this.isPaused || nowMs - this.pausedAtMs < PAUSE_MS) return;
+    this.isPaused = false;
+    this.resumeInTurn();
   }
 
   onSent(bytes: number): void {

@@ -182,7 +182,10 @@ test('a reply is charged for the messages that are decoded to find the one it an
   await scene.post(ANN, { type: 'join', room: 'short' }, { type: 'join', room: 'large' }, say('hi', 'short'));
   await scene.post(ANN, ...times(100, () => say('hi', 'large')));
   const { checks } = (scene.core as unknown as CoreInternals).context;
-  const charge = jest.spyOn(checks as unknown as { charge(reader: object, queue: object, bytes: number): void }, 'charge');
+  const charge = jest.spyOn(
+    checks as unknown as { charge(reader: object, queue: object, bytes: number): void },
+    'charge',
+  );
   const costOfReply = async (room: string) => {
     charge.mockClear();
     await scene.post(ANN, reply(room, 'hello'));

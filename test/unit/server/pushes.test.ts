@@ -313,3 +313,22 @@ test('a reminder for a message that the server cannot read from disk is pushed, 
   damaged.mockRestore();
   expect(pushes).toEqual(['lobby: This message cannot be read right now.']);
 });
+
+describe('the gateway that sends the notifications', () => {
+  const URGENT: Command = { type: 'say', room: 'lobby', kind: 'urgent', text: '@bob the disk is full' };
+  const pagesDue = ({ server }: Story) => server.toldTo(GATEWAY, 'page-due').length;
+
+  test('is told of a page although it has already been prompted to poll, and not of an ordinary mention', () => {
+    const story = new Story();
+    story.server.request(GATEWAY, { type: 'outbox', id: 1, after: 0, channels: ['web-push'], inFlight: [] });
+    expect(pagesDue(story.does(ANN, say('@bob hello')))).toBe(0);
+    expect(pagesDue(story.does(ANN, URGENT))).toBe(1);
+    expect(pagesDue(story.does(ANN, say('@bob hello again')))).toBe(1);
+  });
+
+  test('is not sent page-due if it polls as 0.5.0 does, which does not know that message', () => {
+    const story = new Story();
+    story.sendQuery();
+    expect(pagesDue(story.does(ANN, URGENT))).toBe(0);
+  });
+});

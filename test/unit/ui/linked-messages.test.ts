@@ -172,7 +172,10 @@ describe('a draft that forwards a message', () => {
 
   test('from a room that has just been made private has that note too', () => {
     const option = roomEvent({ room: 'dev', event: 'option', option: 'invite-only', position: 60 });
-    const { chat } = inDev().hear(sidebar({ room: 'dev' }), option).show(1).type('synod://dev/40');
+    const { chat } = inDev()
+      .hear(sidebar({ room: 'dev' }), option)
+      .show(1)
+      .type('synod://dev/40');
     expect(inputNotes(chat).join()).toContain('Only members of #dev');
   });
 

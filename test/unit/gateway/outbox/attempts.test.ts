@@ -46,7 +46,7 @@ class Gateway {
   /** By how much the clocks have run ahead of the timers, as they do while a process is frozen. */
   frozenMs = 0;
   isLowOnQuota = false;
-  private onPushesDue = () => {};
+  onPushesDue = (_isPage: boolean) => {};
 
   constructor() {
     const channel: Channel = {
@@ -83,7 +83,7 @@ class Gateway {
 
   /** Makes the gateway poll. @returns its request */
   async polls(): Promise<OutboxRequest | undefined> {
-    this.onPushesDue();
+    this.onPushesDue(false);
     await pass(100);
     return this.poll?.request;
   }
@@ -107,6 +107,19 @@ function answerWith(more: Partial<OutboxAnswer>): OutboxAnswer {
   const scan = { isInUse: true, notifications: [], through: 0, saved: 0 };
   return { type: 'outbox', id: 1, channels, ...scan, due: [], obsolete: [], receipts: [], ...more };
 }
+
+test('right after a poll, the next one waits for more events to gather, unless a page is due', async () => {
+  const gateway = new Gateway();
+  await gateway.isTold({});
+  const pollsAtOnce = async (isPage: boolean) => {
+    gateway.onPushesDue(isPage);
+    await pass(1);
+    const hasPolled = gateway.poll !== undefined;
+    await gateway.replies(answerWith({}));
+    return hasPolled;
+  };
+  expect([await pollsAtOnce(false), await pollsAtOnce(false), await pollsAtOnce(true)]).toEqual([true, false, true]);
+});
 
 test("a page is sent with its link below the chat's URL, and its receipt is reported", async () => {
   const gateway = new Gateway();

@@ -161,3 +161,28 @@ describe('readers who wait for the window', () => {
     expect(window).toHaveBeenCalledTimes(1);
   });
 });
+
+describe('when the gateway has a page to send', () => {
+  test('bulk queries wait for 40 ms, although the window has room, and other queries do not', () => {
+    const link = new Link(0);
+    link.window.pause(1000);
+    link.read('ann', 1);
+    link.queries.enqueue('pager', () => link.answered.push('pager'), 'bob');
+    link.confirm();
+    link.window.tick(1039);
+    expect(link.answered).toEqual(['pager']);
+    link.window.tick(1040);
+    expect(link.answered).toEqual(['pager', 'ann']);
+  });
+
+  test('a page in each millisecond leaves the window open for four fifths of the time', () => {
+    const { window } = new Link(0);
+    let openMs = 0;
+    for (let nowMs = 0; nowMs < 1000; nowMs += 1) {
+      window.pause(nowMs);
+      window.tick(nowMs);
+      if (!window.isFull) openMs += 1;
+    }
+    expect(openMs).toBe(800);
+  });
+});
