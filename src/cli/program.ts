@@ -70,7 +70,7 @@ type OnEnd = (status: number) => void;
 /** All commands. The code of a command is loaded only when it runs, so that short commands start quickly. */
 export function commandLine(onEnd: OnEnd): Command {
   const program = new Command('synod')
-    .description('A chat that your team runs on its own machines, and that is still up when everything else is down.')
+    .description('Synod is a team chat and a pager that you run on your own machines.')
     .version(VERSION)
     // In --help, list commands without arguments so that each fits on one line, and hide the built-in `help` command.
     .configureHelp({

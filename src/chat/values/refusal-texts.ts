@@ -92,8 +92,7 @@ export const REFUSAL_TEXTS = {
   },
   archived: { archived: (room: string) => hinted(`#${room} is archived`, 'its moderators can /unarchive it') },
   'bad-code': {
-    'wrong-confirmation-code': () =>
-      'that code is wrong, or older than an hour; enter the latest one, or ask for another',
+    'wrong-mail-code': () => 'that code is wrong, or older than an hour; enter the latest one, or ask for another',
     'already-joined': (nick: string) =>
       `${nick} has already accepted the invitation, so it cannot be revoked; an admin can remove them`,
     'bad-terminal-code': () => 'enter the 12 letters and digits that your terminal shows',

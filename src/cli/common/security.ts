@@ -1,5 +1,6 @@
 /** Loads the keys with which each kind of process authenticates and encrypts its connections. */
 import { existsSync } from 'node:fs';
+import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   gatewayKeyOf,
@@ -10,11 +11,18 @@ import {
 import { BALANCER, CLIENT, holdersOf, keyFileOf, neededBy, serverHolder } from '../../config/keys/holders';
 import { pairOf, readClientKey, readKeyFile, resembles } from '../../config/keys/key-file';
 import { Keyring } from '../../config/keys/keyring';
-import { changeLock, keygenCommand, type PublicKeys, readPublicKeys } from '../../config/keys/public-keys';
+import {
+  changeLock,
+  keygenCommand,
+  type PublicKeys,
+  publicKeysFile,
+  readPublicKeys,
+} from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import type { KeyPair } from '../../protocol/transport/security';
+import { DEFAULT_CONFIG } from './context';
 
 /** A logger that discards everything, because clients do not log key changes. */
 const SILENT = { info: () => {}, warn: () => {} };
@@ -60,6 +68,7 @@ async function settledKeys(config: ClusterConfig, holder: string): Promise<{ kno
  * @throws ConfigError
  */
 export function clientSecurity(config: ClusterConfig, file = keyFileOf(config, CLIENT)): Keyring {
+  requireFirstStart(config);
   const needed = neededBy(config, CLIENT);
   const known = readPublicKeys(config, needed);
   const key = readClientKey(file);
@@ -76,6 +85,12 @@ export function clientSecurity(config: ClusterConfig, file = keyFileOf(config, C
   return keyring;
 }
 
+/** The cluster of a checkout creates its keys when it first starts, so the usual advice to run `synod keygen` would mislead. */
+function requireFirstStart(config: ClusterConfig): void {
+  if (path.resolve(config.file) === DEFAULT_CONFIG && !existsSync(publicKeysFile(config)))
+    throw new ConfigError(['the cluster has not started yet; run npm start, and wait until it says ready']);
+}
+
 /** The keys for `synod status`, and whether they permit requests to the servers and to the balancers. */
 export interface StatusKeys {
   readonly security: Keyring;
@@ -88,6 +103,7 @@ export interface StatusKeys {
  * @throws ConfigError if there are none
  */
 export function statusKeys(config: ClusterConfig): StatusKeys {
+  requireFirstStart(config);
   const holders = [...config.servers.map(({ id }) => serverHolder(id)), CLIENT];
   const first = holders.find((holder) => existsSync(keyFileOf(config, holder)));
   const needed = neededBy(config, first ?? CLIENT);

@@ -1,11 +1,12 @@
 /**
- * Describes the stored layout of every command, event and table, so that a test can detect incompatible changes. The data folders that were
+ * Describes the stored layout of every command, event, table and refusal, so that a test can detect incompatible changes. The data folders that were
  * recorded from earlier releases are not enough for that, because they contain only some of the types.
  */
 import { Entry } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
 import { numbered } from '../../../src/chat/rules/feature';
 import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
+import { REFUSAL_TEXTS } from '../../../src/chat/values/refusal-texts';
 import type { Schema } from '../../../src/lib/schema';
 
 /** Each table, and each member of a union or an enumeration, has its own line. So appending one changes no other line. */
@@ -42,5 +43,7 @@ export function storedLayouts(): readonly string[] {
   // List only the number and kind of each event, not its fields. The fields are stored as JSON, so adding one is compatible.
   const kinds = numbered(FEATURES.map(({ events }) => events.map(({ kind }): string => kind)));
   for (const [number, kind] of kinds) lines.add(`event ${number}: ${kind}`);
+  // A session stores its refusal by the name of the reason.
+  for (const reason of Object.values(REFUSAL_TEXTS).flatMap(Object.keys)) lines.add(`refusal ${reason}`);
   return [...lines];
 }

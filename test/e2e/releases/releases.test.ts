@@ -45,11 +45,14 @@ function withPresentNames(line: string): string {
   return line.replace(' subscriptions [', ' methods [').replace(' endpoint text', ' address text');
 }
 
-test.each(VERSIONS)('the commands, events and tables of %s keep their numbers and fields', (version) => {
-  const present = new Set(storedLayouts());
-  const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8')).map(withPresentNames);
-  expect(released.filter((line) => !present.has(line))).toEqual([]);
-});
+test.each(VERSIONS)(
+  'the commands, events, tables and refusals of %s keep their numbers, names and fields',
+  (version) => {
+    const present = new Set(storedLayouts());
+    const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8')).map(withPresentNames);
+    expect(released.filter((line) => !present.has(line))).toEqual([]);
+  },
+);
 
 /** Lets the previous release upgrade an older data folder. The rounds from before that upgrade stay in the journal. */
 async function openWithPreviousRelease({ cluster }: TeamChat): Promise<void> {

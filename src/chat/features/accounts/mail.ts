@@ -93,7 +93,7 @@ const confirm = command('confirm-mailbox', { code: Name }, (request, { code }): 
   const { application, state, person } = request;
   const mail = confirmationOf(state, person.key);
   if (!mail?.hash || mail.hash !== hashOfCode(code) || !isCurrent(state, mail, application.monotonicTime))
-    return refuse('wrong-confirmation-code');
+    return refuse('wrong-mail-code');
   return changeAddress(request, mail.to);
 }).publish('confirm your e-mail address with the code that was sent to it');
 

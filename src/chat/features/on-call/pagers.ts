@@ -150,7 +150,7 @@ const pagerCode = gatewayCommand('pager-code', { id: count, hash: textTo(32) }, 
 const confirmPager = command('confirm-pager', { code: Name }, ({ application, state, person }, { code }): Result => {
   const hash = hashOfCode(code);
   const pager = pagersOf(state, person.key).find(({ codeHash }) => codeHash === hash);
-  if (!pager || application.monotonicTime >= Number(pager.unconfirmedUntil)) return refuse('wrong-confirmation-code');
+  if (!pager || application.monotonicTime >= Number(pager.unconfirmedUntil)) return refuse('wrong-mail-code');
   passTest(application, pager, methodNumbered(state, pager.method)?.method as ContactMethod);
 }).publish('confirm your new pager with the code in its test page');
 

@@ -291,7 +291,10 @@ const settings = query('settings', {
 
 /** For each room option, the text of the event for turning it on and for turning it off. */
 const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: string]>> = {
-  'invite-only': ['made this room private: only invited people can join and see it', 'opened this room to everybody'],
+  'invite-only': [
+    'made this room private: only people who are invited can join and see it',
+    'opened this room to everybody',
+  ],
   announcements: [
     'made this a room for announcements: only moderators start messages, and everybody reacts and replies in threads',
     'lets everybody here start messages again',

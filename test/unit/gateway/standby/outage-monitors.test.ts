@@ -1,5 +1,6 @@
 /** Tests what a gateway without a majority makes of the requests of an Alertmanager that is set up as docs/how-to/alerts.md says. */
 
+import { addContactMethod } from '../../../../src/chat/features/outbox/contact-methods';
 import { HEARTBEAT_KEY } from '../../../../src/chat/values/alerts';
 import type { StandbyList, StandbyWebhook } from '../../../../src/chat/values/standby';
 import { Outage } from '../../../../src/gateway/standby/outage';
@@ -8,12 +9,13 @@ import { keyFor } from '../../../support/people';
 import { GATEWAY } from '../../chat/on-call';
 import { runQuery } from '../../chat/queries';
 import { scheduled } from '../../chat/scheduled';
-import { ALICE } from '../../chat/world';
+import { ALICE, BOB } from '../../chat/world';
 import { allOf } from '../webhooks/steps';
 
 function listWith(heartbeatSeconds: number): StandbyList {
   const world = scheduled();
   world.does(ALICE, { type: 'set-heartbeat', nick: 'monitor', seconds: heartbeatSeconds });
+  addContactMethod(world.state, keyFor(BOB), 'mail', 'bob@example.org');
   const [list] = runQuery(world.state, keyFor(GATEWAY), 'standby-list', { known: '' }) ?? [];
   return list as StandbyList;
 }
