@@ -14,7 +14,7 @@ import { clockOf, dateOf, localTimeZone } from './dates';
 /** The maximum number of files in a zip archive without the ZIP64 extension. Some programs unpack no more than that. */
 const MAX_LISTED_FILES = 65_535;
 const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
-const OLD_SERVER = 'a server of version 0.5.0 gives only messages and files; export again after the upgrade';
+const OLD_SERVER = 'until all servers have version 0.6.0, a copy has only messages and files; export again then';
 
 /**
  * Yields the entries of the zip file. Each must be read to its end before the next is requested.

@@ -8,7 +8,7 @@
 import type { AlertReport } from '../../chat/values/alerts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../chat/values/limits';
 import { CHANNELS } from '../../chat/values/outbox';
-import type { StandbyLink, StandbyList, StandbyWebhook } from '../../chat/values/standby';
+import type { GapReport, StandbyLink, StandbyList, StandbyWebhook } from '../../chat/values/standby';
 import { withShiftsAt } from '../../chat/values/standby';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Cancel, Machine } from '../../lib/machine';
@@ -33,6 +33,8 @@ export interface Saved {
   readonly list: StandbyList;
   readonly confirmedAt: number;
   readonly outage?: OutageRecord | undefined;
+  /** Reports of alerts that have got 503 outside an outage, and that the log does not have yet. */
+  readonly unreported?: readonly GapReport[];
 }
 
 export interface StandbyOptions extends DeliveryOptions {
@@ -63,8 +65,9 @@ export class Standby {
   private list: StandbyList | undefined;
   private confirmedAt = 0;
   private outage: Outage | undefined;
-  /** The alerts that have got 503 although the cluster seemed to serve, until they are reported. */
+  /** The alerts that have got 503 although the cluster seemed to serve. They become `unreported` when the next report begins. */
   private failed: Outage | undefined;
+  private unreported: readonly GapReport[];
   /** When the servers last confirmed the list before this process started; undefined once that is dealt with. */
   private offSince: number | undefined;
   private readonly waiting = new Set<Waiting>();
@@ -81,11 +84,12 @@ export class Standby {
   private readonly asking = new Set<Question>();
 
   constructor(private readonly options: StandbyOptions) {
-    const { list, confirmedAt = 0, outage } = options.file.load() ?? {};
+    const { list, confirmedAt = 0, outage, unreported = [] } = options.file.load() ?? {};
     const nowMs = options.machine.clock.monotonicMs();
     this.list = list;
     this.confirmedAt = this.saved.confirmedAt = confirmedAt;
     this.outage = outage && new Outage(outage);
+    this.unreported = unreported;
     this.offSince = this.hasWebhooks ? confirmedAt : undefined;
     this.last = { servingMs: nowMs, failingMs: nowMs, readyMs: nowMs };
     this.deliveries = new Deliveries(options);
@@ -143,6 +147,7 @@ export class Standby {
       if (isUnavailable && !request.alerts) {
         this.failed ??= Outage.begin(startedAt);
         request.alerts = this.failed.add(webhook, reports, startedAt);
+        this.saved.isOutdated = true;
       }
       for (const alert of request.alerts ?? []) alert[isStored ? 'isStored' : 'wasRefused'] = true;
     };
@@ -172,7 +177,7 @@ export class Standby {
       this.last.servingMs = nowMs;
       this.isAlone = false;
       if (this.offSince !== undefined) void this.ask('off', (session) => this.reportTimeOff(session));
-      if (this.failed) void this.ask('failed', (session) => this.reportFailed(session));
+      if (this.failed || this.unreported.length > 0) void this.ask('failed', (session) => this.reportFailed(session));
       if (!this.asking.has('list')) this.onListChanged();
       const isSteady = nowMs - this.last.failingMs >= STEADY_MS;
       if (isSteady) this.last.readyMs = nowMs;
@@ -196,6 +201,7 @@ export class Standby {
   /** Drops the list and the outage, because the people and webhooks that they name may be others in the log that comes next. */
   private forget(): void {
     this.list = this.outage = this.failed = this.offSince = undefined;
+    this.unreported = [];
     this.deliveries.withdrawAll();
   }
 
@@ -289,12 +295,11 @@ export class Standby {
 
   /** Ends the outage once the log has its report. If the majority is lost again before that, the same outage goes on. */
   private async report(session: Session): Promise<void> {
-    const { host, machine } = this.options;
+    const { machine } = this.options;
     const { failingMs } = this.last;
     const to = Math.round(machine.clock.wallMs() - (machine.clock.monotonicMs() - failingMs));
-    const reports = this.outage?.reports(to) ?? [];
-    const outcomes = await Promise.all(reports.map((one) => session.post({ type: 'report-gap', host, ...one })));
-    if (outcomes.some(({ type }) => type !== 'ack') || this.last.failingMs !== failingMs) return;
+    const isStored = await this.post(session, this.outage?.reports(to) ?? []);
+    if (!isStored || this.last.failingMs !== failingMs) return;
     // The list may have changed at the other side of a partition, and somebody who was removed there is told nothing more.
     await this.refreshList(session);
     if (this.last.failingMs !== failingMs) return;
@@ -314,17 +319,33 @@ export class Standby {
   }
 
   private async reportFailed(session: Session): Promise<void> {
-    const { host, machine } = this.options;
-    const reports = this.failed?.reports(Math.round(machine.clock.wallMs())) ?? [];
-    this.failed = undefined;
-    await Promise.all(reports.map((one) => session.post({ type: 'report-gap', host, ...one })));
+    if (this.unreported.length === 0) {
+      this.unreported = this.reportsOfFailed();
+      this.failed = undefined;
+    }
+    if (!(await this.post(session, this.unreported))) return;
+    this.unreported = [];
+    this.saved.isOutdated = true;
+  }
+
+  private reportsOfFailed(): readonly GapReport[] {
+    return this.failed?.reports(Math.round(this.options.machine.clock.wallMs())) ?? [];
+  }
+
+  /** @returns whether the log has all the reports */
+  private async post(session: Session, reports: readonly GapReport[]): Promise<boolean> {
+    const { host } = this.options;
+    const outcomes = await Promise.all(reports.map((one) => session.post({ type: 'report-gap', host, ...one })));
+    return outcomes.every(({ type }) => type === 'ack');
   }
 
   private save(): void {
     const { list, confirmedAt, outage } = this;
     this.saved = { confirmedAt, atMs: this.options.machine.clock.monotonicMs(), isOutdated: false };
-    if (list)
-      this.options.file.save({ list, confirmedAt, outage: outage?.isWorthReporting ? outage.record : undefined });
+    if (!list) return;
+    const record = outage?.isWorthReporting ? outage.record : undefined;
+    const unreported = [...this.unreported, ...this.reportsOfFailed()];
+    this.options.file.save({ list, confirmedAt, outage: record, unreported });
   }
 }
 

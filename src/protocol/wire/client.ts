@@ -406,8 +406,6 @@ export const ServerMessage = union(
   PushesAnswer,
   /** Prompts a gateway to poll again, because the response to `outbox` may have changed. */
   typed('pushes-due', {}),
-  /** Prompts a gateway to poll at once, because somebody has been paged. A gateway of 0.5.0 does not get it. */
-  typed('page-due', {}),
   /**
    * The response to `thread`: the root and a page of replies, each followed by the events that target it. `more` and `moreAfter`:
    * whether there are earlier and later replies.
@@ -437,6 +435,8 @@ export const ServerMessage = union(
   OutboxAnswer,
   /** Prompts a gateway to ask for its standby list at once, because who is paged has changed (ADR 104). */
   typed('standby-due', {}),
+  /** Prompts a gateway to poll at once, because somebody has been paged. A gateway of 0.5.0 does not get it. */
+  typed('page-due', {}),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

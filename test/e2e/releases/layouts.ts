@@ -1,5 +1,6 @@
 /**
- * Describes the stored layout of every command, event, table and refusal, so that a test can detect incompatible changes. The data folders that were
+ * Describes the stored layout of every command, event, table and refusal, and the numbers of the network's messages,
+ * so that a test can detect incompatible changes. The data folders that were
  * recorded from earlier releases are not enough for that, because they contain only some of the types.
  */
 import { Entry } from '../../../src/chat/api/commands';
@@ -8,6 +9,11 @@ import { numbered } from '../../../src/chat/rules/feature';
 import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
 import { REFUSAL_TEXTS } from '../../../src/chat/values/refusal-texts';
 import type { Schema } from '../../../src/lib/schema';
+import { ClientRequest, ServerMessage } from '../../../src/protocol/wire/client';
+import { FromClient, FromServer, ToClient, ToServer } from '../../../src/protocol/wire/frames';
+import { PeerMessage } from '../../../src/protocol/wire/peer';
+
+const MESSAGES = { ClientRequest, ServerMessage, PeerMessage, FromClient, ToClient, FromServer, ToServer };
 
 /** Each table, and each member of a union or an enumeration, has its own line. So appending one changes no other line. */
 export function storedLayouts(): readonly string[] {
@@ -45,5 +51,10 @@ export function storedLayouts(): readonly string[] {
   for (const [number, kind] of kinds) lines.add(`event ${number}: ${kind}`);
   // A session stores its refusal by the name of the reason.
   for (const reason of Object.values(REFUSAL_TEXTS).flatMap(Object.keys)) lines.add(`refusal ${reason}`);
+  // Versions talk to each other during an upgrade. A message may gain fields at its end, so only its number is listed.
+  for (const [name, { holds }] of Object.entries(MESSAGES))
+    if (holds.kind === 'union')
+      for (const [at, member] of holds.members.entries())
+        lines.add(`${name} ${holds.numbers[at]}: ${'type' in member && member.type}`);
   return [...lines];
 }

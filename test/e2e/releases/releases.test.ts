@@ -46,7 +46,7 @@ function withPresentNames(line: string): string {
 }
 
 test.each(VERSIONS)(
-  'the commands, events, tables and refusals of %s keep their numbers, names and fields',
+  'the commands, events, tables, refusals and messages of %s keep their numbers, names and fields',
   (version) => {
     const present = new Set(storedLayouts());
     const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8')).map(withPresentNames);

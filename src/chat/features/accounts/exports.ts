@@ -54,14 +54,14 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   if (recent.length >= allowance) return refuse('too-many-exports', allowance, GRANT_MS / HOUR_MS);
   const grant = { holder: person.key, device: actor.device, person: found.number, position: state.position + 1 };
   grants.put({ ...grant, until: now + GRANT_MS, sentAt: [...recent, now] });
-  application.audit(author, `exported the messages and files of ${found.nick}`);
-  const what = isOwn ? 'your messages and files' : `the messages and files of ${found.nick}`;
+  const hasRecords = state.isEnabled(VERSION_0_6);
+  const parts = hasRecords ? 'messages, files and other data' : 'messages and files';
+  application.audit(author, `exported the ${parts} of ${found.nick}`);
+  const what = isOwn ? `your ${parts}` : `the ${parts} of ${found.nick}`;
   const warning = `You have exported ${what}. If that was not you, report a stolen device under Devices (/devices).`;
   sendActionNotice(application, credential, 'export', warning);
   const by = person.key === HOST_ADMIN ? 'Somebody with the key of a server' : `The admin ${person.nick}`;
-  const more = state.isEnabled(VERSION_0_6)
-    ? ' The copy also has your activity, settings, devices and contact methods.'
-    : '';
+  const more = hasRecords ? ' The copy also has your activity, settings, devices and contact methods.' : '';
   const text = `${by} has exported your messages and files, including what you wrote in direct messages.${more}`;
   // The notice has no author, so the admin cannot edit or delete it.
   if (!isOwn) tell(application, found.key, text);

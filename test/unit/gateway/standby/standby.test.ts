@@ -34,6 +34,8 @@ function onCall(): World {
 class Host {
   isServing = true;
   isOtherReady = false;
+  /** Whether the gateway's session ends before its commands are committed. */
+  losesPosts = false;
   outcome: Outcome = { result: 'accepted', detail: '', receipt: 'r' };
   isAcknowledged = false;
   file: Saved | undefined;
@@ -108,7 +110,8 @@ class Host {
     const session = {
       query: async (what: 'standby-list', args: { known: string }) =>
         runQuery(world.state, keyFor(GATEWAY), what, args),
-      post: async (command: Command) => must(world, GATEWAY, command) && { type: 'ack' },
+      post: async (command: Command) =>
+        this.losesPosts ? { type: 'error' } : must(world, GATEWAY, command) && { type: 'ack' },
     } as unknown as ReturnType<StandbyOptions['session']>;
     return new Standby({
       ...{ host: this.host, delayMs: DELAY_MS, channels: { pushover }, derive: () => new Uint8Array(32) },
@@ -486,10 +489,11 @@ describe('after a host was switched off,', () => {
 });
 
 describe('a request that fails while the gateway believes that it serves', () => {
-  async function failed(isUnavailable: boolean) {
+  async function failed(isUnavailable: boolean, thereafter: (host: Host) => unknown = () => {}) {
     const host = new Host();
     await pass(5000);
     host.request('database')?.(false, isUnavailable);
+    await thereafter(host);
     return { world: host.world, done: await host.recover() };
   }
 
@@ -500,6 +504,31 @@ describe('a request that fails while the gateway believes that it serves', () =>
       expect.stringMatching(/^a\.example\.org could not store some alerts .*`database`: not stored$/s),
       [],
     ]);
+  });
+
+  async function loseReport(host: Host, meanwhile = () => {}) {
+    host.losesPosts = true;
+    await pass(5000);
+    meanwhile();
+    host.losesPosts = false;
+  }
+
+  test.each<[string, (host: Host) => unknown]>([
+    ['the gateway stops at once', (host) => host.restart()],
+    ['the first report is lost', (host) => loseReport(host)],
+    ['the gateway stops after that', (host) => loseReport(host, () => host.restart())],
+  ])('with the status 503 pages also if %s', async (_, thereafter) => {
+    const { world, done } = await failed(true, thereafter);
+    expect(pages(world, done)).toEqual(['bob']);
+  });
+
+  test('is no longer in the file once the log has it', async () => {
+    let file = (): Saved | undefined => undefined;
+    await failed(true, (host) => {
+      host.restart();
+      file = () => host.file;
+    });
+    expect(file()?.unreported).toEqual([]);
   });
 
   test("by its sender's fault is not reported as a gap", async () => {

@@ -152,7 +152,7 @@ test('a person who exports their own data gets a notice about it, even with only
 test('an export by an admin is recorded in the audit room, and the exported person gets a notice from the system account', () => {
   const scene = new Scene();
   scene.grant(ANN, 'bob');
-  expect(scene.history(ANN, '!audit')).toContain('ann: exported the messages and files of bob');
+  expect(scene.history(ANN, '!audit')).toContain('ann: exported the messages, files and other data of bob');
   expect(scene.history(BOB, '@bob')).toEqual([expect.stringMatching(/^_synod: The admin ann has exported your/)]);
 });
 

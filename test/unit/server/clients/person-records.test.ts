@@ -202,5 +202,5 @@ test('an export from a server of 0.5.0, which gives only messages and files, say
   for (const { input } of exportEntries(transfers as unknown as Transfers, 1, onIncomplete))
     for await (const part of input) text += Buffer.from(part);
   expect(text).toContain('INCOMPLETE');
-  expect(onIncomplete).toHaveBeenCalledWith(expect.stringContaining('0.5.0'));
+  expect(onIncomplete).toHaveBeenCalledWith(expect.stringContaining('export again'));
 });
