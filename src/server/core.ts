@@ -225,7 +225,22 @@ export class ServerCore {
     this.linkProbes = new LinkProbes(this.context);
     this.balancers = new Balancers(this.context, this.housekeeping, this.linkProbes);
     const { openings, typing, uploads, gateways, balancers } = this;
-    this.requests = new ClientRequests(context, openings, typing, uploads, indexer, outbox, sync, gateways, balancers);
+    const onActivity = () => {
+      this.isActive = true;
+      this.linkProbes.onOwnReason();
+    };
+    this.requests = new ClientRequests(
+      context,
+      openings,
+      typing,
+      uploads,
+      indexer,
+      outbox,
+      sync,
+      gateways,
+      balancers,
+      onActivity,
+    );
     this.leases = new Leases(this.context);
     this.senderWatch = new SenderWatch(this.context, () => this.housekeeping.serving(), this.balancers);
     this.members = new Members(this.context, () =>
@@ -418,9 +433,6 @@ export class ServerCore {
 
   /** Handles a client's request. If the request could not be decoded, `request.bad` says why. */
   onClient(assignment: Assignment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
-    const isHeartbeat = 'items' in request && request.items.length === 0;
-    this.isActive ||= !isHeartbeat;
-    if (!isHeartbeat) this.linkProbes.onOwnReason();
     this.requests.onRequest(assignment, request);
     return this.take();
   }

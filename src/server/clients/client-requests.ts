@@ -109,11 +109,13 @@ export class ClientRequests {
     private readonly sync: Sync,
     private readonly gateways: Gateways,
     private readonly balancers: Balancers,
+    private readonly onActivity: () => void,
   ) {
     this.checks = new MessageChecks(context, this.onChecked.bind(this), this.sendSlowed.bind(this));
   }
 
   onRequest(assignment: Assignment, request: ClientRequest | { readonly bad: string }): void {
+    if ('bad' in request || isActivity(request)) this.onActivity();
     const client = this.context.clients.get(assignment);
     if (!client) {
       // The balancer routes a client here that this server has no record of. Ending the assignment makes the client reconnect.
@@ -689,4 +691,12 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
 
 function isForWebhooks(request: ClientRequest): boolean {
   return request.type === 'query' ? WEBHOOK_QUERIES.has(request.what) : ['read', 'chunk'].includes(request.type);
+}
+
+/**
+ * Whether a request ends the server's idle state. The gateways' poll for the standby list does not, because it comes every second
+ * also in an unused chat. Nor does a relay, because each request in it is handled by itself.
+ */
+function isActivity(request: ClientRequest): boolean {
+  return request.type !== 'relay' && !(request.type === 'query' && request.what === 'standby-list');
 }

@@ -5,6 +5,8 @@ import path from 'node:path';
 import { DAY_MS } from '../../../src/chat/values/limits';
 import { ROOT } from '../../../src/lib/version';
 import { LOCK } from '../../../src/store/journal/folder';
+import { Receiver } from '../../support/harness/pager-services';
+import { until } from '../../support/harness/until';
 import { addPasskey } from '../../support/passkey';
 import { storedLayouts } from './layouts';
 import { recordProgram } from './program';
@@ -29,10 +31,15 @@ type Api = ReturnType<TeamChat['api']>;
 export async function recordRelease(folder: string): Promise<void> {
   const chat = await TeamChat.create();
   const { cluster } = chat;
+  const ntfy = await new Receiver().start();
   try {
+    ntfy.answer = (response) => response.end('{}');
+    cluster.configure((config) => Object.assign(config, { pagers: { ntfy: { url: ntfy.url } } }));
     cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
     await chat.start();
     const credentials = await useChat(chat);
+    await addPager(chat.api(credentials.carol), ntfy);
+    await addRotation(chat, chat.api(credentials.ann), chat.api(credentials.bob));
     await fillParts(chat, [chat.api(credentials.ann), chat.api(credentials.bob), chat.api(credentials.carol)]);
     await chat.api(credentials.ann).post('post', { room: 'lobby', text: 'The release is out' });
     const records = await chat.export();
@@ -44,6 +51,7 @@ export async function recordRelease(folder: string): Promise<void> {
     writeFileSync(path.join(folder, 'layouts.txt'), `${storedLayouts().join('\n')}\n`);
     recordProgram(folder);
   } finally {
+    ntfy.close();
     await cluster.stop();
   }
 }
@@ -174,6 +182,38 @@ async function goOnCall(chat: TeamChat, ann: Api, bob: Api, carol: Api): Promise
     await monitor.post('alert', { room, alerts: [{ key, state }], card: { title: `The ${key} is full` } });
   await ann.post('set-alert-group', { nick: 'monitor', group: 'oncall', severity: 'critical' });
   return monitor.token;
+}
+
+async function addPager(person: Api, ntfy: Receiver): Promise<void> {
+  const isOffered = async () => JSON.stringify(await person.get('notification-channels')).includes('ntfy');
+  await until('the gateway offers ntfy', isOffered);
+  await person.post('set-pager', { service: 'ntfy', address: 'pages-of-carol' });
+  const testPage = () => ntfy.requests.find(({ body }) => body.includes('pages-of-carol'));
+  await until('the test page', () => testPage() !== undefined);
+  await person.post('confirm-pager', { code: JSON.parse(testPage()?.body ?? '').title.split('code')[1] });
+}
+
+/** Adds a schedule with an override, and a bot that pages it. Of its two alerts, Bob acknowledges one and snoozes the other. */
+async function addRotation(chat: TeamChat, ann: Api, bob: Api): Promise<void> {
+  const [room, group, nick] = ['platform', 'platform', 'prober'];
+  const inDays = (days: number) => `${new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10)}T09:00`;
+  for (const one of [ann, bob]) await one.post('join', { room });
+  await ann.post('set-group', { group, nicks: ['bob'] });
+  const timing = { days: 7, start: inDays(2), timeZone: 'Europe/Berlin' };
+  await ann.post('set-schedule', { group, nicks: ['ann', 'bob'], present: 'bob', ...timing });
+  await bob.post('add-override', { group, from: `${inDays(3)}Z`, to: `${inDays(4)}Z` });
+  await ann.post('set-health-group', { group: 'leads', room });
+
+  const prober = chat.api(secretOf(await ann.post('add-bot', { nick, room })));
+  await ann.post('set-alert-group', { nick, group, severity: 'critical' });
+  await ann.post('set-alert-expiry', { nick, minutes: 600 });
+  for (const key of ['dns', 'mail']) {
+    const alerts = [{ key, state: 'firing', severity: 'critical' }];
+    await prober.post('alert', { room, alerts, card: { title: `The ${key} server is down` } });
+  }
+  await bob.post('acknowledge', { room, index: 1 });
+  await bob.post('snooze', { room, index: 2, minutes: 7 * 24 * 60 });
+  await ann.post('snooze-webhook', { nick, minutes: 7 * 24 * 60 });
 }
 
 /** A token without the balancer's address, which differs in each test. */

@@ -242,4 +242,20 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       expect((await ann.get('alert-settings?nick=monitor')).rows).toMatchObject([{ group: 'oncall' }]);
     });
   }
+
+  if (!['0.4.0', '0.5.0'].includes(version)) {
+    test('a schedule keeps its people and its timing', async () => {
+      const [{ rotation }] = (await chat.api(kept.ann).get('on-call?group=platform')).rows;
+      expect(rotation).toMatchObject({ days: 7, timeZone: 'Europe/Berlin', start: expect.stringMatching(/T09:00$/) });
+      expect(rotation.people.map(({ nick }: { nick: string }) => nick).sort()).toEqual(['ann', 'bob']);
+    });
+
+    test("an alert's owner and a person's pager are kept, unless the chat was imported", async () => {
+      const { rows } = await chat.api(kept.bob).get('open-alerts');
+      const owned = rows.filter(({ title }: { title: string }) => title === 'The dns server is down');
+      const isKept = source === 'data-folder';
+      expect(owned).toMatchObject(isKept ? [{ state: 'acknowledged', owner: { nick: 'bob' } }] : []);
+      expect((await chat.api(kept.carol).get('pagers')).rows).toMatchObject(isKept ? [{ service: 'ntfy' }] : []);
+    });
+  }
 });

@@ -20,9 +20,9 @@ export class Scene {
   readonly server: ServerHarness;
   private readonly sent = new Map<number, number>();
 
-  constructor(limits: Partial<ServerLimits> = {}) {
+  constructor(limits: Partial<ServerLimits> = {}, maxVersion?: number) {
     const access = { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) };
-    this.server = new ServerHarness({ ...UNLIMITED_QUERIES, ...limits }, undefined, access);
+    this.server = new ServerHarness({ ...UNLIMITED_QUERIES, ...limits }, undefined, access, undefined, maxVersion);
     for (const [at, nick] of ['ann', 'bob', 'cat'].entries()) {
       this.open(at + 1, nick);
       this.does(at + 1, { type: 'join', room: 'lobby' }, { type: 'join', room: 'staff' });

@@ -6,6 +6,7 @@ import { TABLES } from '../../../../src/chat/snapshot';
 import { Credentials } from '../../../../src/chat/state/credentials';
 import type { Person } from '../../../../src/chat/state/people';
 import type { ChatState } from '../../../../src/chat/state/state';
+import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
 import { PersonKey } from '../../../../src/chat/values/ids';
 import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
 import type { Transfers } from '../../../../src/client/session/transfers';
@@ -193,6 +194,10 @@ test('an export in small pages has the same activity and account as one in large
     return [copy['activity.txt'], copy['account.txt']];
   };
   expect(await partsWith({ pageBytes: 2000 })).toEqual(await partsWith({}));
+});
+
+test('during the upgrade, an export has no more than the person is told: their messages and files', async () => {
+  expect((await copyOf(new Scene({}, VERSION_0_5)))['account.txt']).toMatch(/^THIS FILE IS INCOMPLETE: .*\n$/);
 });
 
 test('an export from a server of 0.5.0, which gives only messages and files, says that it is incomplete', async () => {
