@@ -17,7 +17,7 @@ route:
       repeat_interval: 1h
 
     # The Watchdog alert of watchdog.rules.yml is the heartbeat. Alertmanager sends only at multiples of group_interval,
-    # so repeat_interval must be shorter than that to get a request every minute.
+    # so repeat_interval must be shorter than that to get a request every minute. Alertmanager warns of that at its start.
     - matchers: [alertname = Watchdog]
       receiver: synod-watchdog
       group_wait: 0s

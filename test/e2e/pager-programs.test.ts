@@ -72,6 +72,16 @@ testWith(
   },
 );
 
+testWith(['ntfy'], "the doctor's check notices a missing token of ntfy, and uses none of the quota", async () => {
+  const ntfy = await startNtfy('synod-*', ['--visitor-message-daily-limit', '1']);
+  let token = '';
+  const { send, checkNewAddress } = await openPager('ntfy', ntfy.url, () => token);
+  expect(await checkNewAddress?.()).toMatch(/403: Synod may not write/);
+  token = NTFY_TOKEN;
+  expect(await checkNewAddress?.()).toBe('');
+  expect(await send(pageTo('synod-bob'))).toMatchObject({ result: 'accepted' });
+});
+
 test('the example calls and texts once for each signed page to an allowed number, and again after a failure', async () => {
   const twilio = await new Receiver().start();
   const secret = Buffer.from('the secret of the webhook').toString('base64');

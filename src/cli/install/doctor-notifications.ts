@@ -46,7 +46,8 @@ async function checkMailServer(config: ClusterConfig): Promise<readonly Verdict[
 }
 
 async function checkPager(config: ClusterConfig, pager: PagerConfig): Promise<Verdict> {
-  const why = await (await pagerOf(config, pager)).check?.();
+  const { check, checkNewAddress } = await pagerOf(config, pager);
+  const why = (await check?.()) || (await checkNewAddress?.());
   const setting = `pagers.${pager.service}`;
   if (!why) return ok(`the service of ${setting} answers this host`);
   const secret = pagerSecretFile(config, pager.service) ?? 'whether it needs a secret';

@@ -76,7 +76,7 @@ function schedule([name = '', ...words]: readonly string[], context: ScheduleCon
   if (!isTimeZone(timeZone)) return wrong(`needs a known time zone, not ${excerpt(timeZone)}`);
   const first = from ?? (rotation ? undefined : DEFAULT_START);
   const start = first === undefined ? undefined : localStartOf(first, timeZone, context.now);
-  if (start === '') return wrong('needs a weekday or a date such as 2027-01-11 after from');
+  if (start === '') return wrong('needs a weekday or a date such as 2027-01-11 after from, and a time zone in full');
   if (present !== undefined && !/^\S+$/.test(present))
     return problem('/schedule needs one username after now, as in /schedule oncall alice bob now bob');
   return post({ type: 'set-schedule', group, nicks, days, start, timeZone, present: present && bareNick(present) });
@@ -147,7 +147,7 @@ function addOverride(words: readonly string[], groups: readonly OnCallRow[], { n
   const [row, other] = preferred(possible, ({ mayCover, mayManage }) => (by ? mayManage : mayCover));
   if (!row && colleague)
     return problem(
-      `${excerpt(colleague)} has no coming shift in the next weeks; /schedule GROUP lists later ones, and /cover from TIME takes one`,
+      `${excerpt(colleague)} has no coming shift in the next weeks, or is no username; /schedule GROUP lists later ones, and /cover from TIME takes one`,
     );
   if (!row) return problem(`no group has a schedule yet; an admin sets one with ${SCHEDULE_EXAMPLE}`);
   if (other) return problem(`/cover needs the group, as in /cover @${row.group} ${words.join(' ')}`);

@@ -53,6 +53,8 @@ export interface Channel {
   send(notification: Notification, signal: AbortSignal): Promise<Outcome>;
   /** Finds out whether the service can be used, without notifying anybody. @returns why it cannot, or '' */
   check?(): Promise<string>;
+  /** Finds out whether a new pager's address would be refused. Existing ones may still work, so only `synod doctor` asks. @returns why, or '' */
+  checkNewAddress?(): Promise<string>;
   /** Whether so little is left of the service's quota that it must be kept for the pages of trusted webhooks. */
   isLowOnQuota?(): boolean;
   /** Asks the service whether a page was acknowledged in its app. It is called at most every `RECEIPT_POLL_MS` for one receipt. */

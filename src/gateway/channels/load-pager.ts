@@ -16,7 +16,7 @@ interface PagerModule {
 export async function loadPager(service: PagerService, options: PagerOptions): Promise<Channel> {
   // The file extension lets the bundler find all files that this import can name.
   const { createChannel }: PagerModule = await import(`./pagers/${service}.ts`);
-  const { send, check, isAcknowledged, isLowOnQuota } = createChannel(options);
+  const { send, check, checkNewAddress, isAcknowledged, isLowOnQuota } = createChannel(options);
   const problemOf = (error: Error) => clipped(error.message, MAX_PROBLEM_UNITS);
   // A URL's path and query may be secret. Without its path a URL would name the wrong server, so then none is shown.
   const { origin, pathname } = new URL(options.url);
@@ -26,6 +26,7 @@ export async function loadPager(service: PagerService, options: PagerOptions): P
       send(notification, signal).catch((error) => ({ result: 'unavailable', detail: problemOf(error) })),
     ...(isLowOnQuota && { isLowOnQuota }),
     ...(check && { check: () => check().catch(problemOf) }),
+    ...(checkNewAddress && { checkNewAddress: () => checkNewAddress().catch(problemOf) }),
     ...(isAcknowledged && { isAcknowledged: (receipt: string) => isAcknowledged(receipt).catch(() => false) }),
   };
 }

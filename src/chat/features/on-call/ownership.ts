@@ -174,7 +174,7 @@ export function whyNoPage(state: ChatState, card: AlertCard) {
 /** Says why a card that nobody owns pages nobody; undefined if it is owned or pages. The text becomes part of the card's message. */
 export function explainNoPage(state: ChatState, card: AlertCard): string | undefined {
   const reason = whyNoPage(state, card);
-  if (reason === 'own-problem') return 'this problem is not urgent';
+  if (reason === 'own-problem') return "Synod's own problems page only if they last, and warnings never";
   if (reason === 'below-threshold')
     return `its sender pages from ${state.table(AlertGroups).of(String(card.author)).severity} on`;
   return reason === 'no-group' ? 'its sender has no group to page' : undefined;

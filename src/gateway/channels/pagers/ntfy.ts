@@ -5,6 +5,7 @@
  * cleared after it. Clearing first and reusing the ID would be unsafe: a clear travels at a lower priority, and could remove the page that
  * has overtaken it.
  */
+import { addressOrMadeUp } from '../../../chat/values/pager-services';
 import { clipped, shorten, utf8Length } from '../../../chat/values/text';
 import { setBounded } from '../../../lib/bounded-map';
 import type { Channel, Notification, Outcome, PageContent } from '../channel';
@@ -77,7 +78,13 @@ export function createChannel(options: PagerOptions): Channel {
     return remaining === 0 ? client.describe(answer, 'the daily quota of messages is used up') : '';
   }
 
-  return { send, check, isLowOnQuota: () => remaining < RESERVED_MESSAGES };
+  /** ntfy checks the right to write before it reads the priority, so an invalid priority tests that right and publishes nothing. */
+  async function checkNewAddress(): Promise<string> {
+    const answer = await request({ method: 'POST', path: `/${addressOrMadeUp('ntfy', '', 'doctor')}?priority=none` });
+    return answer.status === 403 ? client.describe(answer, 'Synod may not write to the topics that it makes up') : '';
+  }
+
+  return { send, check, checkNewAddress, isLowOnQuota: () => remaining < RESERVED_MESSAGES };
 }
 
 function messageOf(topic: string, sequenceId: string, page: PageContent): string {
