@@ -44,11 +44,11 @@ const NEVER_APPLIED: Readonly<Record<string, string>> = {
   'accept-issuer': 'single sign-on is off',
   'cancel-override': 'the generator does not know the ID of an override',
   'confirm-mailbox': 'there is no mail server',
+  'confirm-pager': 'no gateway offers a pager service',
   'invite-by-mail': 'there is no mail server',
   'remove-device': 'each person has only one device',
   'resume-device': 'nobody is suspended',
   'set-pager': 'no gateway offers a pager service',
-  'confirm-pager': 'no gateway offers a pager service',
   'test-notifications': 'no device gets pushes',
 };
 

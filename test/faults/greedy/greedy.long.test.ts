@@ -38,6 +38,8 @@ const SMALL: ChatLimits = {
 const COMMAND_WORK = 8192;
 /** The additional work (in bytes) that the state machine counts for each alert in an `alert` command. */
 const ALERT_WORK = 64;
+/** The most work of a reply that lists the alerts for which a card has no room. At most one is posted for each alert with a label. */
+const LIST_WORK = SMALL.textBytes + 640;
 const PAUSES_MS = [0, 0, 0, 0, 500, 70_000, 11 * 60_000, 15 * 86_400_000];
 const DEVICES = [1, 2, 3, 4, 5].map((number) => keyFor(id(0x100 + number)));
 
@@ -72,7 +74,9 @@ class Crowd {
     expect(opened.filter(({ session, refusal }) => !refusal && !world.state.sessions.has(session))).toEqual([]);
     const commands = wanted.flatMap((entry) => (entry.type === 'group' ? entry.commands : []));
     const alerts = Math.max(0, ...commands.map((one) => (one.type === 'alert' ? one.alerts.length : 0)));
-    expect(work.total).toBeLessThan(SMALL.roundWork + COMMAND_WORK + ALERT_WORK * alerts);
+    const lists = world.runs.slice(before).filter(({ details }) => details?.includes('"searchable":true')).length;
+    expect(lists).toBeLessThanOrEqual(alerts);
+    expect(work.total).toBeLessThan(SMALL.roundWork + COMMAND_WORK + ALERT_WORK * alerts + LIST_WORK * lists);
   }
 
   private entry(): Entry {
