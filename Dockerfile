@@ -1,5 +1,5 @@
 # docker build --tag synod .      docs/how-to/containers.md says how to run it.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-trixie-slim
 
 FROM ${BASE} AS build
 WORKDIR /source

@@ -40,7 +40,7 @@ function bundle(outdir) {
     absWorkingDir: root,
     outdir,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     sourcemap: true,
     sourcesContent: false,
   };

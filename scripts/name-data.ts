@@ -84,7 +84,7 @@ const old = [...isOld].filter((point) => point < 0xd800 || point > 0xdfff).map((
 const written = [COMMON, ...scripts.values()];
 let names = new Set(old.filter((one) => mayBeInNames(one) && written.some((script) => script.test(one))));
 // Remove characters whose case-folded form is not allowed, until none is left, so that a name is valid in any case.
-for (let size = 0; size !== names.size; ) {
+for (let size = 0; size !== names.size;) {
   size = names.size;
   names = new Set([...names].filter((one) => [...caseless(one)].every((part) => names.has(part))));
 }

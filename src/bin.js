@@ -5,9 +5,8 @@
 
 // Enforce `engines` of package.json, which npm does not. This check comes first, and this file avoids syntax that old
 // Nodes lack.
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (!(major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19))) {
-  console.error(`synod: Node ${process.version} is too old; install Node 24, as docs/how-to/install.md describes`);
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  console.error(`synod: Node ${process.version} is too old; install Node 26, as docs/how-to/install.md describes`);
   process.exit(1);
 }
 

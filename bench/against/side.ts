@@ -98,5 +98,5 @@ function answer(message: SideReady | TurnReport): void {
 function fail({ message }: Error): void {
   process.stderr.write(`${__filename}: ${message}\n`);
   process.exitCode = 1;
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect?.();
 }

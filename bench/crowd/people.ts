@@ -169,6 +169,6 @@ export class People {
 }
 
 async function until(isDone: () => boolean): Promise<boolean> {
-  for (const endMs = performance.now() + PATIENCE_MS; !isDone() && performance.now() < endMs; ) await sleep(10);
+  for (const endMs = performance.now() + PATIENCE_MS; !isDone() && performance.now() < endMs;) await sleep(10);
   return isDone();
 }

@@ -176,7 +176,7 @@ function frames(): void {
 }
 
 function compute(): void {
-  for (const end = performance.now() + 0.1; performance.now() < end; );
+  for (const end = performance.now() + 0.1; performance.now() < end;);
 }
 
 /** Sends random bytes, in frames of the largest size that the port accepts. */

@@ -76,7 +76,7 @@ async function measure(): Promise<void> {
  */
 async function atEachHost(fault: string, traffic: Traffic, bystander: Terminal): Promise<Outages[]> {
   const rounds: Outages[] = [];
-  for (let left = settings.hosts; left.length > 0; ) {
+  for (let left = settings.hosts; left.length > 0;) {
     const leader = await untilHealthy();
     const host = left.find((one) => (one === leader) === rounds.length > 0) ?? String(left[0]);
     left = left.filter((one) => one !== host);
@@ -204,5 +204,5 @@ function untilDone(clients: readonly Client[], messages: readonly Sent[]): Promi
 }
 
 async function waitAtMost(maxMs: number, isOver: () => boolean): Promise<void> {
-  for (const endMs = Date.now() + maxMs; Date.now() < endMs && !isOver(); ) await sleep(TICK_MS);
+  for (const endMs = Date.now() + maxMs; Date.now() < endMs && !isOver();) await sleep(TICK_MS);
 }

@@ -13,7 +13,7 @@ export async function* pagedMessages(
   let onEvent: (event: ClientEvent) => void = () => {};
   const client = newClient('verifier', (event) => onEvent(event));
   for (const room of rooms) {
-    for (let [before, more] = [0, true]; more; ) {
+    for (let [before, more] = [0, true]; more;) {
       const page = await pageOf(client, room, before, (heard) => {
         onEvent = heard;
       });

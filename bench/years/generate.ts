@@ -72,7 +72,7 @@ async function talk(
       : say(pick(200) === 0 ? LOBBY : roomOf(person));
   filling.post(0, say(THREAD_ROOM, RARE_WORD));
   filling.post(0, ...Array.from({ length: PAGE }, () => say(DEAD_ROOM)));
-  for (let said = 0, files = 0, replies = 0; said < messages; ) {
+  for (let said = 0, files = 0, replies = 0; said < messages;) {
     const authors = Array.from({ length: Math.min(ROUND_MESSAGES, messages - said) }, () => pick(people));
     filling.apply(...authors.map((person) => filling.group(person, newMessage(person))));
     said += authors.length;

@@ -118,7 +118,7 @@ export class MeteredServer {
 
   /** Lets the server do its background work for this long. */
   async pass(ms: number): Promise<void> {
-    for (const end = this.nowMs + ms; this.nowMs < end; ) {
+    for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs += TICK_MS;
       this.effects.push(...this.core.tick());
       await this.perform();

@@ -16,7 +16,7 @@ export function packCounts(counts: readonly number[]): string {
 /** The first `max` numbers of a result of `packCounts`. */
 export function unpackCounts(packed: string, max = packed.length): number[] {
   const counts: number[] = [];
-  for (let at = 0; at < packed.length && counts.length < max; ) {
+  for (let at = 0; at < packed.length && counts.length < max;) {
     let unit = packed.charCodeAt(at++);
     let value = unit & (BASE - 1);
     for (let scale = BASE; unit >= BASE; scale *= BASE) {

@@ -20,7 +20,7 @@ export function addCount<Key>(map: Map<Key, number>, key: Key, change: number): 
   else map.delete(key);
 }
 
-/** The value of a key, which is made first if there is none. Like `Map.getOrInsertComputed`, which Node 20 lacks. */
+/** The value of a key, which is made first if there is none. Like `Map.getOrInsertComputed`, which older browsers lack. */
 export function getOrInsert<Key, Value>(
   map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
   key: Key,

@@ -1,5 +1,5 @@
 /** Device secret keys that are not stored in a key file: those for passwords, tokens and anonymous users. */
-import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, type JsonWebKey, sign } from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign, type webcrypto } from 'node:crypto';
 import { keyText, type Signer, signerOf } from './signer';
 
 /** The PKCS#8 encoding of an Ed25519 private key is this prefix followed by the seed (RFC 8410). */
@@ -14,7 +14,10 @@ export function keyOfSeed(seed: Uint8Array): string {
 /** Generates a random secret key in the format of `keyOfSeed`, ten times as fast as deriving one from a seed. */
 export function newKey(): string {
   // Node's type declarations lack the JWK output format, so the function is cast.
-  const generate = generateKeyPairSync as unknown as (type: string, how: object) => { privateKey: JsonWebKey };
+  const generate = generateKeyPairSync as unknown as (
+    type: string,
+    how: object,
+  ) => { privateKey: webcrypto.JsonWebKey };
   const { d, x } = generate('ed25519', {
     privateKeyEncoding: { format: 'jwk' },
     publicKeyEncoding: { format: 'jwk' },

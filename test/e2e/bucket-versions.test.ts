@@ -77,7 +77,7 @@ test('a listing has exactly the current objects, even if the server ends it earl
   const runs = fc.array(fc.record({ length: fc.integer({ min: 1, max: 20 }), isDeleted: fc.boolean() }), {
     maxLength: 6,
   });
-  const property = fc.asyncProperty(runs, async (all) => {
+  const property = fc.property(runs, async (all) => {
     server.objects.clear();
     server.oldVersions.clear();
     const deletions = all.flatMap(({ length, isDeleted }) => Array<boolean>(length).fill(isDeleted));

@@ -328,7 +328,7 @@ test('a server whose history is damaged gets those files again, while its client
 });
 
 async function readBack(reader: JsonClient, messages: number): Promise<void> {
-  for (let before = messages + 1; before > 1; ) {
+  for (let before = messages + 1; before > 1;) {
     const id = `before-${before}`;
     reader.write(JSON.stringify({ type: 'history', id, room: 'lobby', before, limit: 200 }));
     const page = await reader.until((event) => event.id === id, id);

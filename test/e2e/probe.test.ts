@@ -33,7 +33,7 @@ async function probe(name: string, address = name, chat?: string) {
   const child = spawn(process.execPath, ['-e', SCRIPT, JSON.stringify(task)]);
   children.push(child);
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const read = async () => JSON.parse((await lines.next()).value);
+  const read = async () => JSON.parse((await lines.next()).value ?? '');
   const reach = (host: string) => {
     child.stdin.write(`${JSON.stringify([{ host, port, isProbe: true }])}\n`);
     return read();

@@ -46,13 +46,10 @@ test('building a release refuses a dependency that differs from the lock file, b
 });
 
 test.each([
-  ['18.20.4', false],
-  ['20.18.3', false],
-  ['20.19.0', true],
-  ['21.7.3', false],
-  ['22.11.0', false],
-  ['22.12.0', true],
-  ['24.0.0', true],
+  ['20.19.0', false],
+  ['25.9.0', false],
+  ['26.0.0', true],
+  ['30.1.0', true],
 ])('the program and synod deploy agree on whether Node %s is new enough (%s)', (version, isEnough) => {
   const preload = write('version.js', `Object.defineProperty(process.versions, 'node', { value: '${version}' });`);
   const { status, stderr } = node('-r', preload, BIN, '--version');

@@ -64,7 +64,7 @@ const NEXT_PACKAGE = `${PACKAGE}.next`;
 const CADDY_CA = '/var/lib/caddy/.local/share/caddy/pki/authorities/local';
 const IS_CADDY_MASKED = '[ -L /etc/systemd/system/caddy.service ]';
 /** Matches the Node versions that `engines` in package.json allows. */
-export const NODE_VERSIONS = /^v(20\.(19|[2-9][0-9])|22\.(1[2-9]|[2-9][0-9])|2[3-9]|[3-9][0-9])\./;
+export const NODE_VERSIONS = /^v(2[6-9]|[3-9][0-9])\./;
 /** The check script on a host exits with this status plus the index of the first requirement that fails. */
 const UNMET = 100;
 /**
@@ -258,7 +258,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
     [
       `${NODE} --version | grep -E '${NODE_VERSIONS.source}'`,
-      'has no Node, or an old one; install Node 24 in /usr or /usr/local',
+      'has no Node, or an old one; install Node 26 in /usr or /usr/local',
     ],
     ['command -v ss', 'has no ss; install iproute2'],
     hasCaddyfile && [

@@ -254,7 +254,7 @@ class Host {
   }
 
   private async until(holds: () => boolean, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
-    for (const endMs = performance.now() + maxMs; !holds() && performance.now() < endMs; ) await sleep(POLL_MS);
+    for (const endMs = performance.now() + maxMs; !holds() && performance.now() < endMs;) await sleep(POLL_MS);
   }
 
   private async welcome(): Promise<void> {

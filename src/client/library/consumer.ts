@@ -138,7 +138,7 @@ export class Consumer {
     // Requeue the uncommitted events, because the other instance may not have got as far as this one.
     this.queue.requeue(this.uncommitted.splice(0));
     this.handled = 0;
-    for (let polls = 0; polls < STALLED_POLLS; ) {
+    for (let polls = 0; polls < STALLED_POLLS;) {
       const next = await this.queue.peek();
       if (!next) return;
       if (next.position <= this.position) {

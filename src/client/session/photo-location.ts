@@ -85,7 +85,7 @@ function eraseGpsDirectory(exif: Uint8Array): boolean {
 function withoutPngChunks(png: Uint8Array): Uint8Array | undefined {
   const view = new DataView(png.buffer);
   let kept = 8;
-  for (let at = kept; at < png.length; ) {
+  for (let at = kept; at < png.length;) {
     const chunk = png.subarray(at, at + 12 + (at + 4 > png.length ? 0 : view.getUint32(at)));
     const start = LATIN1.decode(chunk.subarray(4, 40));
     at += chunk.length;

@@ -27,7 +27,7 @@ export async function* readAhead(source: PartSource, from: number, to: number): 
   const window = new TransferWindow(1, MAX_PARTS);
   const open: ReturnType<typeof request>[] = [];
   const hasRoom = () => open.length === 0 || (open.length < window.size && source.mayReadAhead());
-  for (let next = from; ; ) {
+  for (let next = from; ;) {
     while (next < to && hasRoom()) {
       const end = Math.min(to, next - (next % PART_BYTES) + PART_BYTES);
       open.push(request(next, end));

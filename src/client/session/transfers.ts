@@ -179,7 +179,7 @@ export class Transfers {
     const window = new TransferWindow(MIN_CHUNKS, MAX_CHUNKS);
     let reportAtMs = 0;
     const open: { readonly bytes: Uint8Array; readonly sentMs: number; answer: ReturnType<typeof send> }[] = [];
-    for (let stored = 0; stored < all && !upload.isCancelled; ) {
+    for (let stored = 0; stored < all && !upload.isCancelled;) {
       for (let at = stored + open.length; open.length < window.size && at < all; at += 1) {
         const bytes =
           at === fileChunks ? (file.preview as Uint8Array) : await readPart(file, at * chunkBytes, chunkBytes);

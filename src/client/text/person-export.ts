@@ -27,7 +27,7 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
   async function* pages() {
     const encoder = new TextEncoder();
     let hasLoss = false;
-    for (let from: ReplyTo<'export'>['next'] = { room: 0, index: 0 }; from; ) {
+    for (let from: ReplyTo<'export'>['next'] = { room: 0, index: 0 }; from;) {
       const page: ReplyTo<'export'> = await transfers.sendQuery<'export'>({ type: 'export', grant, from });
       const messages = eventsOf(page.runs).map(eventOf) as MessageEvent[];
       if (page.photo) files.set(page.photo.name, page.photo);
@@ -62,7 +62,7 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
 
 /** Fetches one of the `EXPORT_PARTS`, which the server formats. */
 async function* linesFrom(transfers: Transfers, grant: number, room: number, onIncomplete: (why: string) => void) {
-  for (let from: ReplyTo<'export'>['next'] = { room, index: 0 }; from; ) {
+  for (let from: ReplyTo<'export'>['next'] = { room, index: 0 }; from;) {
     const { profile, next }: ReplyTo<'export'> = await transfers.sendQuery<'export'>({ type: 'export', grant, from });
     const isMissing = profile === undefined && !next;
     if (isMissing) onIncomplete(OLD_SERVER);

@@ -12,8 +12,7 @@ export function decodeText(bytes: Uint8Array, contentType: string): string {
   const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? assumed;
   try {
     const decoder = charset === 'utf-8' ? UTF8 : new TextDecoder(charset, { fatal: true });
-    // Without `stream`, some versions of Node decode windows-1252 as Latin-1, and lose the euro sign.
-    const text = decoder === UTF8 ? UTF8.decode(bytes) : decoder.decode(bytes, { stream: true }) + decoder.decode();
+    const text = decoder.decode(bytes);
     // Two NULs at most one character apart indicate binary data or undeclared UTF-16. Either can be valid UTF-8, so check for it here.
     if (!/\0.?\0/s.test(text)) return text;
   } catch (error) {

@@ -200,7 +200,7 @@ export class Downloads {
     const mayReadAhead = () => this.queue.hasSpareSlot && this.unread.bytes < READ_AHEAD_BYTES;
     const parts = readAhead({ read, mayReadAhead, nowMs: () => this.connection.machine.clock.monotonicMs() }, from, to);
     try {
-      for (let offset = from; offset < to; ) {
+      for (let offset = from; offset < to;) {
         request.setTimeout(STALL_MS, STALLED);
         const { done, value: bytes } = await request.wait(parts.next());
         if (done) break;
@@ -315,7 +315,7 @@ export function readerOf(request: PendingRequest): FileContent['read'] {
     // Send 100 Continue only at the first read, which means that the servers have space for the file.
     if (offset === 0 && incoming.headers.expect !== undefined) outgoing.writeContinue();
     const part = Buffer.alloc(length);
-    for (let size = 0; size < length; ) {
+    for (let size = 0; size < length;) {
       if (rest.length === 0) rest = (await source.next().catch(() => undefined))?.value;
       if (!rest) fail('bad-request', 'the request body ended before the whole file had arrived');
       const copied = rest.copy(part, size);

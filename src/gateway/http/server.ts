@@ -8,7 +8,7 @@ import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { contentSecurityPolicy } from '../../protocol/wire/greeting';
 import { KEEP_ALIVE_MS } from '../net/client-addresses';
 import { type ListenAddress, Listener, type OnClient } from '../net/listen';
-import { acceptWebSockets, type OnWebSocket, WebRequest } from '../net/websockets';
+import { acceptWebSockets, asksForWebSocket, type OnWebSocket } from '../net/websockets';
 import { FairBudget } from './fairness';
 import { detailsOf } from './responses';
 
@@ -61,7 +61,11 @@ export async function listenForWeb(
   handler: HttpHandler,
   onWebSocket?: OnWebSocket,
 ): Promise<Listener> {
-  const options = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS, IncomingMessage: WebRequest };
+  const options = {
+    keepAliveTimeout: KEEP_ALIVE_MS,
+    requestTimeout: REQUEST_MS,
+    shouldUpgradeCallback: asksForWebSocket,
+  };
   const server = address.tls ? createHttpsServer({ ...options, ...address.tls.pems }) : createHttpServer(options);
   const listener = new Listener(server, address, warn);
   const onRequest = requestListener(handler, listener);

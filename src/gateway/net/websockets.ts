@@ -1,5 +1,5 @@
 /** Carries protocol lines over WebSockets, one line per WebSocket message. */
-import { IncomingMessage, type Server } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { isLoopback } from './client-addresses';
 import { IRC_LINE_BYTES } from './connections';
@@ -18,19 +18,11 @@ const MAX_UNSENT_BYTES = 64 * 1024;
 const LOCAL_ORIGIN = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**
- * A request class that ignores `Upgrade` headers other than WebSocket. Otherwise requests from Java's HTTP client, which always
- * offers HTTP/2, would go to the `upgrade` listener. Node's `shouldUpgradeCallback` would do this, but Node 20 lacks it.
+ * Whether a request asks for a WebSocket. Other `Upgrade` headers are ignored, because Java's HTTP client offers HTTP/2 with
+ * every request.
  */
-export class WebRequest extends IncomingMessage {
-  declare private isUpgrade: boolean;
-
-  get upgrade(): boolean {
-    return this.isUpgrade && this.headers.upgrade?.toLowerCase() === 'websocket';
-  }
-
-  set upgrade(isUpgrade: boolean) {
-    this.isUpgrade = isUpgrade;
-  }
+export function asksForWebSocket({ headers }: IncomingMessage): boolean {
+  return headers.upgrade?.toLowerCase() === 'websocket';
 }
 
 export type { WebSocket };

@@ -90,7 +90,7 @@ interface Source {
  * Errors of the handler are not caught. They are bugs, and end the process.
  */
 export async function receiveAll(socket: Source, onMessage: OnFrames): Promise<void> {
-  for (let workedMs = 0; !socket.closed; ) {
+  for (let workedMs = 0; !socket.closed;) {
     const frames = await receiveOne(socket);
     // A handler may reply, and sending on a closed socket throws.
     if (socket.closed) return;

@@ -45,7 +45,7 @@ export function* writeParts({ lists }: ChatImage, options: PartOptions): Work<re
   for (const { name: list, row } of TABLES) {
     const rows = lists[list] ?? [];
     const earlier = new Map(options.earlier.filter((part) => part.list === list).map((part) => [part.rows[0], part]));
-    for (let start = 0; start < rows.length; ) {
+    for (let start = 0; start < rows.length;) {
       const known = earlier.get(rows[start]);
       const isUnchanged = known?.rows.every((one, at) => one === rows[start + at]);
       let part = known && isUnchanged ? yield* reuse(known, options.copy) : undefined;

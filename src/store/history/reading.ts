@@ -250,7 +250,7 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   let edits: EventRun[] = [];
   // Repeat until no new event has arrived during the read. The last pass needs no disk access, so its result is up to
   // date.
-  for (let after = first.position; after < history.position; ) {
+  for (let after = first.position; after < history.position;) {
     const through = history.position;
     for (let index = to; index >= from; index -= 1 + (index % INDEXED_MESSAGES)) {
       const start = Math.max(from, index - (index % INDEXED_MESSAGES));

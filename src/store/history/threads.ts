@@ -119,7 +119,7 @@ export function* readPageWithThreads(view: RoomView, before: number, limit: numb
  */
 function* readSince({ history, room }: RoomView, indexes: readonly number[], since: number): Work<readonly EventRun[]> {
   let found: EventRun[] = [];
-  for (let after = since; after < history.position; ) {
+  for (let after = since; after < history.position;) {
     const through = history.position;
     for (const key of new Set(indexes.map((index) => indexKey(room, index))))
       found = found.concat(yield* readIndex(history, key, after, through));

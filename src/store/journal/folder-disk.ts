@@ -127,7 +127,7 @@ class FolderFile implements DiskFile {
       file = await open(this.path, fs.constants.O_RDONLY | fs.constants.O_DIRECT);
       const start = offset - (offset % PAGE_BYTES);
       const pieces: Buffer[] = [];
-      for (let at = start, more = true; more && at < offset + length; ) {
+      for (let at = start, more = true; more && at < offset + length;) {
         const wanted = Math.min(aligned.length, Math.ceil((offset + length - at) / PAGE_BYTES) * PAGE_BYTES);
         const { bytesRead } = await read(file, aligned, 0, wanted, at);
         pieces.push(Buffer.from(aligned.subarray(0, bytesRead)));

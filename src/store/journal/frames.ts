@@ -114,7 +114,7 @@ export function framesIn(bytes: Buffer, key: FileKey): readonly Frame[] {
   // The seed is the prefix that identifies frames. If it is all zeros, it comes from an unwritten or unreadable sector.
   // Reject it, because anybody could post a text that looks like a frame with that seed.
   if (key.seed.every((byte) => byte === 0)) return frames;
-  for (let at = bytes.indexOf(key.seed); at !== -1; ) {
+  for (let at = bytes.indexOf(key.seed); at !== -1;) {
     const frame = frameAt(bytes, at, key);
     if (frame) frames.push(frame);
     at = bytes.indexOf(key.seed, frame?.end ?? at + 1);
@@ -146,7 +146,7 @@ export function logEndOf({ bytes, valuesAt, end }: Frame): Round | undefined {
 /** A frame's accepted values, as views of its file's content rather than copies. */
 export function valuesOf({ bytes, valuesAt, end }: Frame): readonly AcceptedValue[] {
   const values: AcceptedValue[] = [];
-  for (let at = valuesAt; at < end; ) {
+  for (let at = valuesAt; at < end;) {
     const round = bytes.readDoubleBE(at);
     const ballot = { counter: bytes.readDoubleBE(at + 8), server: bytes.readUInt16BE(at + 16) };
     const start = at + VALUE_HEAD_BYTES;

@@ -84,7 +84,7 @@ function startThread(folder: string | undefined, onExit: () => void): Thread {
       isSmall = sqliteBytes <= MAX_KEPT_BYTES;
       waiting.shift()?.(result);
     })
-    .on('error', (error) => {
+    .on('error', (error: Error) => {
       failure = error.message;
     })
     .on('exit', () => {

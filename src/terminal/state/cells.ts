@@ -32,7 +32,7 @@ export function graphemes(text: string): readonly string[] {
   if (NEVER_JOINED.test(text)) return text.split('');
   const all: string[] = [];
   let length = SLICE_UNITS;
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
     const end = at + length + (isInsideCharacter(text, at + length) ? 1 : 0);
     const found = [...segmenter.segment(text.slice(at, end))].map(({ segment }) => segment);

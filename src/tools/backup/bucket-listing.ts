@@ -39,7 +39,7 @@ export interface Version {
 /** Lists all current objects, and possibly some old versions: at least one, if a deleted key follows the last object. */
 export async function* currentObjects(client: S3Client, range: KeyRange): AsyncIterable<Version> {
   let objects = await plainListing(client, range);
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     yield* objects;
     after = objects.at(-1)?.Key ?? after;
     const page = await ifAvailable(client.send(new ListObjectVersionsCommand({ ...range, KeyMarker: after })));
@@ -52,7 +52,7 @@ export async function* currentObjects(client: S3Client, range: KeyRange): AsyncI
 
 /** Lists all versions, each key's newest first. Lists nothing if the server or the credentials do not allow it. */
 export async function* allVersions(client: S3Client, range: KeyRange): AsyncIterable<Version> {
-  for (let markers = {}; ; ) {
+  for (let markers = {}; ;) {
     const page = await ifAvailable(client.send(new ListObjectVersionsCommand({ ...range, ...markers })));
     yield* page?.Versions ?? [];
     const next = { KeyMarker: page?.NextKeyMarker, VersionIdMarker: page?.NextVersionIdMarker };

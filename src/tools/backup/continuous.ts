@@ -224,7 +224,7 @@ async function listedIn(snapshot: KeptFile, source: Source): Promise<readonly Ke
  * stay the same as the log grows, so they need not be uploaded again.
  */
 export function* piecesOf(first: number, end: number): Iterable<Rounds> {
-  for (let start = first; start < end; ) {
+  for (let start = first; start < end;) {
     const length = 2 ** Math.floor(Math.log2(end - start));
     yield { start, end: start + length };
     start += length;

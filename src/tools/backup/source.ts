@@ -198,7 +198,7 @@ export class Source {
   async fetchIfIntact(file: KeptFile, into: Storage): Promise<boolean> {
     const { name } = file;
     if (await into.complete(file)) return true;
-    for (let offset = 0; offset < file.bytes; ) {
+    for (let offset = 0; offset < file.bytes;) {
       const { bytes, waitMs } = await this.sendRequest({ type: 'FetchChunk', name, offset }, 'FileChunk');
       if (bytes.length === 0 && waitMs === 0) return false;
       if (bytes.length > 0) await into.receive(name, offset, bytes);

@@ -340,7 +340,7 @@ test('a reminder fires once and not early, although each server fails in turn', 
   withScenario((scenario) => scenario.remindDuringFailovers()));
 
 test('unread counts, inbox and pushes match a reference model, also after a failover and on a new device', () =>
-  fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 10 }));
+  fc.assert(fc.property(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 10 }));
 
 const FAULTS: Record<string, readonly Partial<Step>[]> = {
   'viewing a short thread in the web app reads it': [

@@ -73,7 +73,7 @@ async function check(steps: readonly Step[], tries?: number) {
 test('after random commands and outages, a client that stayed open shows the same as a newly opened client', () => {
   const sequences = fc.noBias(fc.array(fc.noShrink(step), { maxLength: 40, size: 'max' }));
   return fc.assert(
-    fc.asyncProperty(sequences, async (steps) => void (await check(steps))),
+    fc.property(sequences, async (steps) => void (await check(steps))),
     { numRuns: 2 },
   );
 });

@@ -46,7 +46,7 @@ test.each(WORST_PIECES)('keyword matching takes only a few steps per character o
   expect(stepsOf(() => findMentions(text, (nick) => void fold(nick)))).toBeLessThan(16 * text.length);
 });
 
-test('the keyword index finds the same matches as a naive search, also after keywords change', () => {
+test('the keyword index finds the same matches as a naive search, also after keywords change', async () => {
   const unit = fc.constantFrom(...'aaa!!語語_-./@ 😀');
   const keywords = fc.array(fc.string({ unit, minLength: 1, maxLength: 4 }), { maxLength: 4 });
   const step = fc.tuple(fc.nat(5), keywords, fc.string({ unit, maxLength: 40, size: 'max' }));
@@ -54,7 +54,7 @@ test('the keyword index finds the same matches as a naive search, also after key
     text
       .split('')
       .some((_, at) => text.startsWith(word, at) && isWordStart(text, at) && isWordEnd(text, at + word.length));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const index = new KeywordIndex<number>();
       for (const [owner, words, text] of steps) {

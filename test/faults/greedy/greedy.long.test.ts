@@ -145,7 +145,7 @@ test('the generator that simulates an abusive member produces every kind of comm
 
 test('whatever abusive members send, log rounds and state stay within their limits, and snapshots load', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.noShrink(fc.nat()), async (seed) => {
+    fc.property(fc.noShrink(fc.nat()), async (seed) => {
       const crowd = new Crowd(seededRandom(seed));
       const { state } = crowd.world;
       const watcher = new RowWatcher();

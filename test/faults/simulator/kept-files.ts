@@ -136,7 +136,7 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
 /** Reads a room's messages, newest first, back to the log position `floor`. Retention has deleted the messages up to that position. */
 export function* readRoom(context: ServerContext, room: string, floor: number): Work<readonly KeptMessage[]> {
   const messages: KeptMessage[] = [];
-  for (let before = Number.POSITIVE_INFINITY; ; ) {
+  for (let before = Number.POSITIVE_INFINITY; ;) {
     const { history, chat } = context;
     const erasures = [...history.owed, chat.unerased];
     const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_MESSAGES, floor });

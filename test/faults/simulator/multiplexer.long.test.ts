@@ -546,7 +546,7 @@ describe('requests and responses that are too large', () => {
         encodeRequest({ type: 'chunk', id, file: '0'.repeat(32), index: 1, bytes: new Uint8Array(length) });
       return chunk(Math.max(0, 2 * bytes - chunk(bytes).length));
     };
-    const check = fc.asyncProperty(sent, async (requests) => {
+    const check = fc.property(sent, async (requests) => {
       const expected = requests.map(([channel, bytes], at) => {
         const payload = chunkOf(at + 1, bytes);
         channel.send(payload);

@@ -85,7 +85,7 @@ export class PushRun {
   /** Runs the cluster until the condition holds, or for at most `ms`. */
   async until(condition: () => boolean, ms = 120_000): Promise<void> {
     const { scheduler } = this.cluster;
-    for (const endMs = scheduler.nowMs + ms; !condition() && scheduler.nextMs <= endMs; ) {
+    for (const endMs = scheduler.nowMs + ms; !condition() && scheduler.nextMs <= endMs;) {
       scheduler.step();
       await new Promise(process.nextTick);
       if (this.cluster.violation) throw this.cluster.violation;

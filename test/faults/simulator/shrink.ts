@@ -51,7 +51,7 @@ class Shrinking {
    */
   private async fewerFaults(): Promise<void> {
     for (let size = Math.ceil(this.best.faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
-      for (let at = 0; at < this.best.faults.length; ) {
+      for (let at = 0; at < this.best.faults.length;) {
         const { faults } = this.best;
         const fewer = [...faults.slice(0, at), ...faults.slice(at + size)];
         if (!(await this.try({ ...this.best, faults: fewer }))) at += size;

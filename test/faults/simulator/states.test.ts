@@ -9,7 +9,7 @@ import { batchesOf, logs } from '../../unit/chat/snapshot-log';
 import { restored } from '../../unit/chat/world';
 import { firstDifference } from './states';
 
-test("the simulator's state comparison reports a table as different if and only if its encoded rows differ", () => {
+test("the simulator's state comparison reports a table as different if and only if its encoded rows differ", async () => {
   const property = fc.property(logs, (log) => {
     const state = new ChatMachine();
     for (const [round, batch] of batchesOf(log).entries()) {
@@ -25,7 +25,7 @@ test("the simulator's state comparison reports a table as different if and only 
       }
     }
   });
-  fc.assert(property, { numRuns: 3 });
+  await fc.assert(property, { numRuns: 3 });
 });
 
 test.each(Object.keys(NO_MARK))(

@@ -134,7 +134,7 @@ export function journalContract(name: string, harness: StorageHarness): void {
     });
 
     test('after any sequence of writes and restarts, the content matches a simple map', async () => {
-      await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 10 }), check), { numRuns: 12 });
+      await fc.assert(fc.property(fc.array(step, { minLength: 1, maxLength: 10 }), check), { numRuns: 12 });
     });
   });
 

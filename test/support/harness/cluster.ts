@@ -19,7 +19,6 @@ const LOOK_MS = 100;
 /** The polling interval for the status, which costs a handshake with every process. */
 const STATUS_MS = 250;
 
-const V8_FLAGS: readonly string[] = require('../jest/v8-flags');
 const FAULTY_DISK = path.resolve(__dirname, '../../e2e/faulty-disk.js');
 const WRONG_CLOCK = path.resolve(__dirname, '../../faults/chaos/wrong-clock.js');
 
@@ -126,7 +125,6 @@ export class Cluster extends RealCluster {
     const clock = this.clocks.get(name);
     return {
       supervised,
-      nodeFlags: V8_FLAGS,
       env: this.environments.get(name) ?? {},
       flags: this.options.get(name) ?? [],
       ...(disk && { preload: FAULTY_DISK, env: { FAULTY_DISK_FILE: disk.file } }),

@@ -33,8 +33,6 @@ export interface Configuration extends Record<string, unknown> {
 export interface Launch {
   /** A program that runs Node, such as `ip netns exec NAME`. */
   readonly wrapper?: readonly string[];
-  /** More options for Node. */
-  readonly nodeFlags?: readonly string[];
   /** A script that Node loads first. */
   readonly preload?: string;
   /** Whether the process runs under `synod supervise`. */
@@ -120,8 +118,8 @@ export class RealCluster {
 
   /** Starts a synod command with this configuration. It is killed when this process ends, however that happens. */
   start(name: string, command: readonly string[], stdout: 'ignore' | 'pipe' = 'ignore'): ChildProcess {
-    const { wrapper = [], nodeFlags = [], preload, supervised, flags = [], env, log } = this.launchOf(name);
-    const node = [...wrapper, process.execPath, ...nodeFlagsOf(command), ...nodeFlags];
+    const { wrapper = [], preload, supervised, flags = [], env, log } = this.launchOf(name);
+    const node = [...wrapper, process.execPath, ...nodeFlagsOf(command)];
     if (preload) node.push('--require', preload);
     const synod = [this.bin, ...(supervised ? ['supervise', '--'] : []), ...command, '--config', this.file, ...flags];
     const [program = '', ...args] = [...node, ...synod];

@@ -9,7 +9,7 @@ const { transformSync, version } = require('@swc/core');
 const CACHE = path.join(__dirname, '../../../node_modules/.cache/synod');
 
 const SWC = {
-  jsc: { target: 'es2022', parser: { syntax: 'typescript' }, transform: { hidden: { jest: true } } },
+  jsc: { target: 'es2024', parser: { syntax: 'typescript' }, transform: { hidden: { jest: true } } },
   module: { type: 'commonjs' },
   sourceMaps: true,
 };

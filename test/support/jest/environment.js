@@ -3,16 +3,12 @@
  * Jest's own sends each use of a global, such as `Math`, through a proxy, which makes hashes and codecs many times slower.
  */
 'use strict';
-const { AsyncLocalStorage } = require('node:async_hooks');
 const { mkdtempSync } = require('node:fs');
 const path = require('node:path');
-const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');
 const { ModernFakeTimers } = require('@jest/fake-timers');
 const { ModuleMocker } = require('jest-mock');
 const { installCommonGlobals } = require('jest-util');
-
-for (const flag of require('./v8-flags')) setFlagsFromString(flag);
 
 // Jest recompiles each module for each test file. A compiled script can run in any context, so this cache lets a worker compile it once.
 const scripts = new Map();
@@ -25,14 +21,6 @@ vm.compileFunction = (source, parameters, options) => {
     scripts.set(filename, { source, script });
   }
   return scripts.get(filename).script.runInContext(parsingContext);
-};
-
-// Jest leaves an AsyncLocalStorage enabled for each test file. Before Node 24, each of them slows down all later promises.
-const usedStorages = new Set();
-const { run } = AsyncLocalStorage.prototype;
-AsyncLocalStorage.prototype.run = function (...args) {
-  usedStorages.add(this);
-  return run.apply(this, args);
 };
 
 module.exports = class {
@@ -61,8 +49,6 @@ module.exports = class {
   async teardown() {
     this.fakeTimersModern.dispose();
     this.context = null;
-    for (const storage of usedStorages) storage.disable();
-    usedStorages.clear();
   }
 };
 

@@ -10,8 +10,7 @@ export default function setUp(): void {
   // Extra CA certificates triple Node's startup time. Tests start Node very often, and only npm needs the certificates.
   process.env.NPM_EXTRA_CA_CERTS ??= process.env.NODE_EXTRA_CA_CERTS ?? '';
   delete process.env.NODE_EXTRA_CA_CERTS;
-  process.env.SYNOD_TEST_CODE_CACHE = mkdtempSync(path.join(folder, 'code-'));
-  const preload = JSON.stringify(path.join(__dirname, 'code-cache.js'));
-  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --require ${preload}`;
+  // Tests start `synod` thousands of times, and a third of a start is spent compiling it.
+  process.env.NODE_COMPILE_CACHE = path.join(folder, 'compiled');
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 }

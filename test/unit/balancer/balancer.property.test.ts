@@ -181,14 +181,14 @@ function checkClients(world: World): void {
 const step = fc.constantFrom(...(Object.keys(STEPS) as Step['what'][]), 'join' as const, 'join' as const);
 const steps = fc.array(fc.record({ what: step, pick: fc.nat(999) }), { maxLength: 60 });
 
-test('servers, clients and the balancer always agree on who is assigned where', () => {
-  fc.assert(
+test('servers, clients and the balancer always agree on who is assigned where', async () => {
+  await fc.assert(
     fc.property(steps, (taken) => void run(taken, checkClients)),
     { numRuns: 150 },
   );
 });
 
-test('each assignment of a client to a server gets a new number, and the server is told that number before the client is', () => {
+test('each assignment of a client to a server gets a new number, and the server is told that number before the client is', async () => {
   const check = ({ effects }: World) => {
     const numbers = givenNumbers(effects);
     expect(new Set(numbers).size).toBe(numbers.length);
@@ -198,13 +198,13 @@ test('each assignment of a client to a server gets a new number, and the server 
       expect(effects[index + 1]).toMatchObject({ type: 'toClient', frame: { type: 'assigned', assignment } });
     });
   };
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (taken) => check(run(taken))),
     { numRuns: 150 },
   );
 });
 
-test('after any random sequence of connects, crashes and pauses, the balancer serves every live client and has forgotten all other clients', () => {
+test('after any random sequence of connects, crashes and pauses, the balancer serves every live client and has forgotten all other clients', async () => {
   const check = (world: World) => {
     settle(world);
     const living = clientsOf(world).filter(({ runs }) => runs);
@@ -213,21 +213,21 @@ test('after any random sequence of connects, crashes and pauses, the balancer se
     expect(living.map(({ peer }) => byPeer.get(peer))).toEqual(living.map(({ assignment }) => assignment));
     expect(byPeer.size).toBe(living.length);
   };
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (taken) => check(run(taken))),
     { numRuns: 150 },
   );
 });
 
-test('the balancer is deterministic: the same sequence of events gives the same effects', () => {
-  fc.assert(
+test('the balancer is deterministic: the same sequence of events gives the same effects', async () => {
+  await fc.assert(
     fc.property(steps, (taken) => expect(run(taken).effects).toEqual(run(taken).effects)),
     { numRuns: 50 },
   );
 });
 
-test('if clients only arrive, the numbers of clients on two servers never differ by more than one', () => {
-  fc.assert(
+test('if clients only arrive, the numbers of clients on two servers never differ by more than one', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(1, 3, 5, 7), fc.nat(60), (servers, clients) => {
       const world = World.open({ servers });
       world.joinMany(clients);

@@ -239,7 +239,7 @@ export class World {
 
   /** Advances the time. Running peers send heartbeats and pings, and the balancer ticks at the interval that it requests. */
   pass(ms: number): void {
-    for (const end = this.nowMs + ms; this.nowMs < end; ) {
+    for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs += STEP_MS;
       if (this.nowMs % BEAT_MS === 0) for (const server of this.servers) if (server.runs) this.beat(server);
       if (this.nowMs % PING_MS === 0) for (const client of this.clients.values()) if (client.runs) this.ping(client);

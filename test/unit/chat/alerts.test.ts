@@ -431,7 +431,7 @@ describe('alert reports that arrive twice, late and in any order', () => {
     );
 
   /** Checks after each request that exactly the expected keys fire, and that the cards agree with the table of open alerts. */
-  function check(event: fc.Arbitrary<Event>, pauseMs: number, fires: (soFar: readonly Event[]) => boolean) {
+  async function check(event: fc.Arbitrary<Event>, pauseMs: number, fires: (soFar: readonly Event[]) => boolean) {
     const property = fc.property(requestsOf(event, pauseMs), (requests) => {
       const world = monitored();
       const arrived: Event[] = [];
@@ -456,18 +456,18 @@ describe('alert reports that arrive twice, late and in any order', () => {
       }
       expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
     });
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   }
 
-  test('leave an alert firing if and only if its latest outage is unresolved, provided that the reports have start times', () => {
-    check(fc.record({ key, state, startsAt: fc.integer({ min: 1, max: 3 }) }), 30_000, (events) => {
+  test('leave an alert firing if and only if its latest outage is unresolved, provided that the reports have start times', async () => {
+    await check(fc.record({ key, state, startsAt: fc.integer({ min: 1, max: 3 }) }), 30_000, (events) => {
       const latest = events.filter(({ startsAt = 0 }) => events.every((other) => (other.startsAt ?? 0) <= startsAt));
       return latest.length > 0 && latest.every((one) => one.state === 'firing');
     });
   });
 
-  test('are applied in their order of arrival if they have no start times', () => {
-    check(fc.record({ key, state }), FLAPPING_MS, (events) => events.at(-1)?.state === 'firing');
+  test('are applied in their order of arrival if they have no start times', async () => {
+    await check(fc.record({ key, state }), FLAPPING_MS, (events) => events.at(-1)?.state === 'firing');
   });
 });
 

@@ -84,7 +84,7 @@ describe('the retention limit for the whole chat', () => {
     expect(told(world.does(ALICE, forRoom(0)))).toEqual(['retain lobby alice: 1 day']);
   });
 
-  test('deletes no direct message too early, and none more than 10% too late, even after a restart', () => {
+  test('deletes no direct message too early, and none more than 10% too late, even after a restart', async () => {
     const pauses = fc.array(fc.integer({ min: 1, max: 3000 }), { minLength: 1, maxLength: 300, size: 'max' });
     const check = fc.property(pauses, (all) => {
       const world = chat();
@@ -101,7 +101,7 @@ describe('the retention limit for the whole chat', () => {
       expect(floorIn(world, DIRECT)).toBeLessThanOrEqual(olderThan(MINUTE_MS));
       expect(floorIn(world, DIRECT)).toBeGreaterThanOrEqual(olderThan(1.1 * MINUTE_MS));
     });
-    fc.assert(check, { seed: 90, numRuns: 15 });
+    await fc.assert(check, { seed: 90, numRuns: 15 });
   });
 
   test('is applied to a bounded number of rooms in one periodic cleanup, and to the remaining rooms in the next', () => {

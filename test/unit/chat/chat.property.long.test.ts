@@ -160,8 +160,8 @@ function play(
   return world;
 }
 
-test("log positions and each room's message indexes have no gaps, and time never goes back", () => {
-  fc.assert(
+test("log positions and each room's message indexes have no gaps, and time never goes back", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const { history } = play(all, () => {});
       const messages = new Map<string, number>();
@@ -179,8 +179,8 @@ test("log positions and each room's message indexes have no gaps, and time never
   );
 });
 
-test('each command of a session is applied once, in order, and always has the same outcome', () => {
-  fc.assert(
+test('each command of a session is applied once, in order, and always has the same outcome', async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const outcomes = new Map<string, string>();
       const last = new Map<SessionId, number>();
@@ -225,8 +225,8 @@ test('each command of a session is applied once, in order, and always has the sa
   );
 });
 
-test("the outcome of a command is stored until the client confirms it or it falls out of the session's window of recent commands", () => {
-  fc.assert(
+test("the outcome of a command is stored until the client confirms it or it falls out of the session's window of recent commands", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const settled = new Map<SessionId, number>();
       play(all, ({ state }, applied, entry) => {
@@ -249,8 +249,8 @@ test("the outcome of a command is stored until the client confirms it or it fall
   );
 });
 
-test("there is always an admin, names are unique, and a person's sessions belong to their own devices", () => {
-  fc.assert(
+test("there is always an admin, names are unique, and a person's sessions belong to their own devices", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       play(all, ({ state }) => expect(brokenPromises(state)).toEqual([]));
     }),
@@ -258,8 +258,8 @@ test("there is always an admin, names are unique, and a person's sessions belong
   );
 });
 
-test("an event consumer's position only moves forward, as requested, and fencing tokens never decrease", () => {
-  fc.assert(
+test("an event consumer's position only moves forward, as requested, and fencing tokens never decrease", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       let before = new Map<string, number>();
       let fence = 0;
@@ -289,8 +289,8 @@ test("an event consumer's position only moves forward, as requested, and fencing
   );
 });
 
-test("the rooms' member lists match the people's room lists", () => {
-  fc.assert(
+test("the rooms' member lists match the people's room lists", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       play(all, ({ state }) => {
         for (const { key, members } of state.roomsByKey.values()) {
@@ -306,8 +306,8 @@ test("the rooms' member lists match the people's room lists", () => {
   );
 });
 
-test('a client that resumes its session gets the same events as if it had stayed connected', () => {
-  fc.assert(
+test('a client that resumes its session gets the same events as if it had stayed connected', async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const { state, history, audiences } = play(all, () => {});
       for (const { person, since, read } of state.sessions.values()) {
@@ -325,8 +325,8 @@ test('a client that resumes its session gets the same events as if it had stayed
   );
 });
 
-test('two servers have equal state digests if and only if they have applied the same log', () => {
-  fc.assert(
+test('two servers have equal state digests if and only if they have applied the same log', async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const one = play(all, () => {});
       const two = play(all, () => {});

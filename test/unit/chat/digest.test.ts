@@ -19,8 +19,8 @@ test("the state's digest depends on a message's length, but not on its text", ()
   expect(saying('PIN 1234')[0]).not.toBe(saying('PIN 12345')[0]);
 });
 
-test('bytes that differ in one place or in length have different digests', () => {
-  fc.assert(
+test('bytes that differ in one place or in length have different digests', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary-ascii', minLength: 1, maxLength: 40 }), fc.nat(), (text, place) => {
       const at = place % text.length;
       const changed = text.slice(0, at) + String.fromCharCode(text.charCodeAt(at) ^ 1) + text.slice(at + 1);
@@ -61,8 +61,14 @@ test("the digest covers a person's profile, keywords and away text, and reveals 
 });
 
 /** For each field of a record, two random values that differ only in that field. */
-function variantsOf<Value>(schema: Schema<Value>): readonly (readonly [field: string, first: Value, changed: Value])[] {
-  const [first, ...others] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 32 }) as [Value, Value, ...Value[]];
+async function variantsOf<Value>(
+  schema: Schema<Value>,
+): Promise<(readonly [field: string, first: Value, changed: Value])[]> {
+  const [first, ...others] = (await fc.sample(valuesOf(schema), { seed: 1, numRuns: 32 })) as [
+    Value,
+    Value,
+    ...Value[],
+  ];
   if (schema.holds.kind !== 'record') return [['the value', first, others[0]]];
   const encoded = (value: Value) => JSON.stringify(toRow(schema, value));
   return Object.keys(schema.holds.fields).map((field) => {
@@ -71,27 +77,30 @@ function variantsOf<Value>(schema: Schema<Value>): readonly (readonly [field: st
   });
 }
 
-test.each(TABLES)('each field of the table $name changes the digest, and a deleted row leaves no trace', (declared) => {
-  // The table is created without its `onDelete` hook, which could write to other tables.
-  const table = new Table(declared);
-  const ignored = variantsOf(declared.row).filter(([, ...rows]) => {
-    const [first, changed] = rows.map((row) => {
-      const state = new ChatMachine();
-      state.table(declared).put(row);
-      table.put(row);
-      const sum = table.commit(0);
-      table.delete(declared.key(row));
-      expect(table.commit(sum)).toBe(0);
-      return state.digest();
+test.each(TABLES)(
+  'each field of the table $name changes the digest, and a deleted row leaves no trace',
+  async (declared) => {
+    // The table is created without its `onDelete` hook, which could write to other tables.
+    const table = new Table(declared);
+    const ignored = (await variantsOf(declared.row)).filter(([, ...rows]) => {
+      const [first, changed] = rows.map((row) => {
+        const state = new ChatMachine();
+        state.table(declared).put(row);
+        table.put(row);
+        const sum = table.commit(0);
+        table.delete(declared.key(row));
+        expect(table.commit(sum)).toBe(0);
+        return state.digest();
+      });
+      return first === changed;
     });
-    return first === changed;
-  });
-  expect(ignored.map(([field]) => field)).toEqual([]);
-});
+    expect(ignored.map(([field]) => field)).toEqual([]);
+  },
+);
 
-test('each field of the state outside of tables changes the digest', () => {
+test('each field of the state outside of tables changes the digest', async () => {
   const digestOf = (head: ChatFacts) => new ChatMachine({ head, lists: {} }).digest();
-  const ignored = variantsOf(ChatFacts).filter(([, first, changed]) => digestOf(first) === digestOf(changed));
+  const ignored = (await variantsOf(ChatFacts)).filter(([, first, changed]) => digestOf(first) === digestOf(changed));
   expect(ignored.map(([field]) => field)).toEqual([]);
 });
 

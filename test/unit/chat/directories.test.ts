@@ -63,8 +63,8 @@ test('a room list that is too large for one response omits the topics, and if it
   expect(listOf(22_000)).toEqual({ code: 'too-many-rows', message: expect.stringContaining('has 22000 rows') });
 });
 
-test('a room list near the response size limit keeps all its rows and fits in one response, even with multi-byte characters', () => {
-  fc.assert(
+test('a room list near the response size limit keeps all its rows and fits in one response, even with multi-byte characters', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom('t', 'é', '語', '😀'), fc.integer({ min: 90, max: 110 }), (letter, percent) => {
       const { state } = World.withTwo();
       const lobby = state.roomsByKey.get('lobby') as Room;

@@ -15,7 +15,7 @@ const anAlert = fc
   })
   .map((one): Alert => ({ ...one, index: 1, severity: 'error', label: '', since: 0, reports: 1, isNews: false }));
 
-test('the oldest ended alerts are those that a sort of all rows finds, after any writes and deletions', () => {
+test('the oldest ended alerts are those that a sort of all rows finds, after any writes and deletions', async () => {
   const writes = fc.array(fc.tuple(anAlert, fc.constantFrom('put', 'put', 'delete')), { size: 'medium' });
   const property = fc.property(writes, fc.subarray(AUTHORS), fc.nat(20), (changes, authors, count) => {
     const alerts = new Table(Alerts);
@@ -30,5 +30,5 @@ test('the oldest ended alerts are those that a sort of all rows finds, after any
       ended.filter((one) => !kept.has(one)).slice(0, count),
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

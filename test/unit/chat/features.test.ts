@@ -34,10 +34,10 @@ test('command names and event kinds are unique', () => {
 
 test.each([...KINDS.values()])(
   'an event of the kind $kind keeps its fields when it is stored and when it is sent',
-  ({ kind, details }) => {
+  async ({ kind, details }) => {
     for (const name of Object.keys(details))
       expect([...Object.keys(COMMON), 'type', 'kind', 'event', 'text', 'target']).not.toContain(name);
-    fc.assert(
+    await fc.assert(
       fc.property(valuesOf(record(details)), (values) => {
         const event = {
           ...COMMON,
@@ -73,8 +73,8 @@ test('a client skips unknown kinds of events, and ignores unknown details', () =
   expect(eventOf({ ...event, kind: 'message', details: 'new' })).toMatchObject({ type: 'message' });
 });
 
-test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', (described) => {
-  fc.assert(
+test.each(PUBLIC_COMMANDS)('the command $type can be sent as JSON', async (described) => {
+  await fc.assert(
     fc.property(valuesOf(described), (invented) => {
       // The JSON API refers to people and rooms only by name, so numeric IDs are converted to strings.
       const names = Object.entries(described.fields).filter(([, { holds }]) =>

@@ -99,7 +99,7 @@ describe('a guest', () => {
     expect([...GUEST_QUERIES].filter((what) => !QUERIES.has(what as QueryKind))).toEqual([]);
   });
 
-  test('learns nothing about hidden rooms and people: two chats that differ only in those give the same responses and charge the same work', () => {
+  test('learns nothing about hidden rooms and people: two chats that differ only in those give the same responses and charge the same work', async () => {
     const names = [
       '',
       'carol',
@@ -114,29 +114,28 @@ describe('a guest', () => {
       'project',
       'bob',
     ];
-    const commands = GroupCommand.members
-      .filter(({ type }) => !['messages', 'close', 'depart'].includes(type))
-      .flatMap((schema) => fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 }))
-      .flatMap((sample) =>
-        // The sample `leave` command skips the last two names: if the guest left #project, all later commands would fail for that reason.
-        names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {
-          const valid = {
-            nick: name,
-            who: name,
-            name,
-            room: name,
-            text: 'text',
-            index: 1,
-            tags: undefined,
-            target: undefined,
-          };
-          const command = { ...sample, ...valid, create: undefined };
-          return [
-            command,
-            { ...command, create: true, ...(('who' in sample || 'nick' in sample) && { room: 'project' }) },
-          ];
-        }),
-      ) as unknown as Command[];
+    const schemas = GroupCommand.members.filter(({ type }) => !['messages', 'close', 'depart'].includes(type));
+    const samples = await Promise.all(schemas.map((schema) => fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 })));
+    const commands = samples.flat().flatMap((sample) =>
+      // The sample `leave` command skips the last two names: if the guest left #project, all later commands would fail for that reason.
+      names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {
+        const valid = {
+          nick: name,
+          who: name,
+          name,
+          room: name,
+          text: 'text',
+          index: 1,
+          tags: undefined,
+          target: undefined,
+        };
+        const command = { ...sample, ...valid, create: undefined };
+        return [
+          command,
+          { ...command, create: true, ...(('who' in sample || 'nick' in sample) && { room: 'project' }) },
+        ];
+      }),
+    ) as unknown as Command[];
     const observe = ({ world, state, gus }: ReturnType<typeof withGuest>) => [
       ...[...commands, ...names.map((name) => say(name, 'text'))].map((command) => {
         const done = world.does(GUS, command);

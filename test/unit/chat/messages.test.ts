@@ -50,8 +50,8 @@ function after({ roomsByKey, sessions, position }: ChatMachine) {
   return { room, position, lastSeq: sessions.get(BOB)?.lastSeq };
 }
 
-test('messages batched into one command have the same effect as messages sent one by one', () => {
-  fc.assert(
+test('messages batched into one command have the same effect as messages sent one by one', async () => {
+  await fc.assert(
     fc.property(cases, (one) => {
       const { texts, room, repeated } = one;
       const together = worldOf(one);

@@ -238,21 +238,21 @@ describe('for any text', () => {
   const texts = fc.oneof(anything, likely);
   const check = (holds: (text: string) => void) => fc.assert(fc.property(texts, holds), { numRuns: 1000 });
 
-  test('case folding is idempotent', () => {
-    check((text) => expect(fold(fold(text))).toBe(fold(text)));
+  test('case folding is idempotent', async () => {
+    await check((text) => expect(fold(fold(text))).toBe(fold(text)));
   });
 
-  test('reducing a name to its skeleton, the form in which lookalikes are equal, is idempotent and ignores case', () => {
-    check((text) => {
+  test('reducing a name to its skeleton, the form in which lookalikes are equal, is idempotent and ignores case', async () => {
+    await check((text) => {
       const skeleton = skeletonOf(text);
       assert.deepEqual([skeletonOf(skeleton), skeletonOf(fold(text))], [skeleton, skeleton]);
       for (const one of skeletonsOf(text)) assert.equal(skeletonOf(one), one);
     });
   });
 
-  test('every Unicode normal form of a name gives the same name', () => {
+  test('every Unicode normal form of a name gives the same name', async () => {
     let names = 0;
-    check((text) => {
+    await check((text) => {
       const name = nick(text);
       if (name === undefined) return;
       names += 1;
@@ -266,8 +266,8 @@ describe('for any text', () => {
     expect(names).toBeGreaterThan(100);
   });
 
-  test('a name in upper or lower case is the same name', () => {
-    check((text) => {
+  test('a name in upper or lower case is the same name', async () => {
+    await check((text) => {
       const name = nick(text);
       for (const other of [name?.toUpperCase(), name?.toLowerCase()]) {
         if (name === undefined || other === undefined || nick(other) === undefined) continue;

@@ -41,9 +41,9 @@ const steps = fc.array(fc.oneof(fc.record({ drop: fc.nat(60) }), fc.record({ fir
   size: 'max',
 });
 
-test('OutcomeList behaves like a plain list when outcomes are added and dropped', () => {
-  fc.assert(
-    fc.property(steps, fc.infiniteStream(fc.boolean()), (all, newRounds) => {
+test('OutcomeList behaves like a plain list when outcomes are added and dropped', async () => {
+  await fc.assert(
+    fc.property(steps, fc.iterator(fc.boolean(), { minLength: Infinity }), (all, newRounds) => {
       const list = new OutcomeList();
       const model = new Map<number, Outcome>();
       let dropped = 0;

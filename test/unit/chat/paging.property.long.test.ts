@@ -16,8 +16,8 @@ test.each([
   ['schedules', 10],
 ] as const)(
   'with %s, no page is missing for longer than its bound, and none comes for an alert that is owned, snoozed or resolved',
-  (groups, numRuns) => {
-    fc.assert(pagingProperties[groups], { seed: SEED, numRuns, unbiased: true });
+  async (groups, numRuns) => {
+    await fc.assert(pagingProperties[groups], { seed: SEED, numRuns, plugins: [fc.unbiased()] });
   },
 );
 
@@ -25,9 +25,12 @@ test.each([
 // each seed does.
 test.each(pagingMutants)('the property finds the planted fault "$name"', ({ name, seed, groups }) => {
   const search = `
+    const fc = require('fast-check');
     const property = require('./paging-model/days').pagingProperties['${groups}'];
-    for (let seed = ${seed}; seed < ${seed} + 200; seed += 1)
-      require('fast-check').assert(property, { seed, numRuns: 1, unbiased: true, endOnFailure: true });`;
+    (async () => {
+      for (let seed = ${seed}; seed < ${seed} + 200; seed += 1)
+        await fc.assert(property, { seed, numRuns: 1, plugins: [fc.unbiased()], endOnFailure: true });
+    })();`;
   const loader = path.join(__dirname, '../../faults/simulator/loader.js');
   const env = { ...process.env, SYNOD_MUTANT: name };
   const { stderr } = spawnSync(process.execPath, ['-r', loader, '-e', search], {

@@ -84,7 +84,7 @@ test("an inviter can set an invitee's name only until the invitee has joined", (
   expect(verdicts(world.does(BOB, name))).toEqual(['missing-role']);
 });
 
-test('an available username can be derived from any text', () => {
+test('an available username can be derived from any text', async () => {
   const { state } = World.withTwo();
   const names = ['María López', 'BOB', '山田 太郎', 'NickServ', '🙂'];
   expect(names.map((name) => freeUsername(state, name))).toEqual([
@@ -94,7 +94,7 @@ test('an available username can be derived from any text', () => {
     'nickserv-2',
     'unnamed',
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: 'grapheme', maxLength: 60, size: 'max' }),
       (name) => !refuseNick(state, freeUsername(state, name), ''),

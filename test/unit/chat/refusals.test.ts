@@ -33,8 +33,8 @@ function replay(batches: readonly Batch[]) {
 
 afterEach(() => jest.restoreAllMocks());
 
-test('changing the wording of every refusal changes the error messages, but not the state digest, the snapshot or the work charged', () => {
-  const samples = fc.sample(logs, { seed: 1, numRuns: 12 }).map(batchesOf);
+test('changing the wording of every refusal changes the error messages, but not the state digest, the snapshot or the work charged', async () => {
+  const samples = (await fc.sample(logs, { seed: 1, numRuns: 12 })).map(batchesOf);
   const before = samples.flatMap(replay);
   for (const texts of GROUPS)
     for (const reason of Object.keys(texts)) jest.spyOn(texts, reason).mockReturnValue(`reworded ${reason}`);

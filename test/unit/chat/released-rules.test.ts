@@ -80,8 +80,8 @@ function logOfTheft(): readonly Batch[] {
   return batches;
 }
 
-function record(file: string): void {
-  const all = [logOfTheft(), ...fc.sample(logs, { numRuns: 60, seed: 1 }).map(batchesOf)];
+async function record(file: string): Promise<void> {
+  const all = [logOfTheft(), ...(await fc.sample(logs, { numRuns: 60, seed: 1 })).map(batchesOf)];
   const recorded = all.map((batches): Recorded => {
     const values = batches.map((batch) =>
       Buffer.from(encodeBatch(batch, batch.entries.map(encodeEntry))).toString('base64'),
@@ -91,9 +91,9 @@ function record(file: string): void {
   writeFileSync(file, brotliCompressSync(JSON.stringify(recorded)));
 }
 
-test('the logs of the latest release are recorded', () => {
+test('the logs of the latest release are recorded', async () => {
   const file = path.join(FOLDER, `${LATEST_RELEASE}.json.br`);
-  if (process.env.SYNOD_REWRITE && !existsSync(file)) record(file);
+  if (process.env.SYNOD_REWRITE && !existsSync(file)) await record(file);
   expect(existsSync(file)).toBe(true);
 });
 

@@ -183,7 +183,7 @@ describe('the warning about how many messages a new retention limit would delete
     ['large', 4, 400],
   ])(
     'matches the number that is actually deleted in a %s room, both at once and in later periodic cleanups',
-    (what, maxEntries, maxLength) => {
+    async (what, maxEntries, maxLength) => {
       const bursts = (max: number) => fc.array(burst(maxEntries), { maxLength: max, size: 'max' });
       const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
         const world = governed(LIMITS);
@@ -213,7 +213,7 @@ describe('the warning about how many messages a new retention limit would delete
           expect(isExact ? beyond() : Math.min(0, beyond())).toBe(0);
         }
       });
-      fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
+      await fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
     },
   );
 });
@@ -315,8 +315,8 @@ describe('a retention limit', () => {
     { minLength: 150, maxLength: 200, size: 'max' },
   );
 
-  function play(ageMs: number, check: (world: World, events: readonly ChatEvent[]) => void): void {
-    fc.assert(
+  async function play(ageMs: number, check: (world: World, events: readonly ChatEvent[]) => void) {
+    await fc.assert(
       fc.property(steps, (all) => {
         const world = governed(LIMITS);
         world.does(ALICE, retain('lobby', ageMs));
@@ -338,8 +338,8 @@ describe('a retention limit', () => {
 
   test.each([100, 20_000])(
     'of %d ms keeps all events that are younger than the limit, and deletes all events that are more than about 3 percent older than it',
-    (ageMs) => {
-      play(ageMs, (world, events) => {
+    async (ageMs) => {
+      await play(ageMs, (world, events) => {
         const young = events.filter(({ time }) => time >= world.timeMs - ageMs);
         const still = kept(world);
         expect(still.at(-young.length)?.position).toBe(young[0]?.position);

@@ -161,7 +161,7 @@ describe('a private room', () => {
     for (const who of [BOB, CAROL]) expect(verdicts(world.does(who, joinLobby))).toEqual(['invite-only']);
   });
 
-  test('can be read by exactly its listed members, and joined only by people listed as invited', () => {
+  test('can be read by exactly its listed members, and joined only by people listed as invited', async () => {
     const nick = fc.constantFrom('alice', 'bob', 'carol');
     const command = fc.oneof(
       fc.constantFrom<Command>(joinLobby, joinLobby, leave, isPrivate(true), isPrivate(false), say('lobby', 'x')),
@@ -175,7 +175,7 @@ describe('a private room', () => {
       ),
     );
     const people = [ALICE, BOB, CAROL];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom(...people), command), { size: 'medium' }), (steps) => {
         const world = three().governedBy(CAROL);
         const { state } = world;

@@ -74,8 +74,8 @@ function roundOf(session: number, sent: readonly Command[]): Round {
   return { ms: 1, entries: [{ type: 'does', session: id(session), back: 0, unknown: 2, commands: sent }] };
 }
 
-function logOf(seed: number): readonly Round[] {
-  const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
+async function logOf(seed: number): Promise<readonly Round[]> {
+  const drawn = await fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
   return [
     ...[0, 1].map((after) => ({
       ms: 1,
@@ -153,13 +153,13 @@ function logOf(seed: number): readonly Round[] {
   ];
 }
 
-test('after random commands, no table mutates a row in place, and the state matches one restored from a snapshot', () => {
+test('after random commands, no table mutates a row in place, and the state matches one restored from a snapshot', async () => {
   const unchanged = new Set(TABLES.map(({ name }) => name));
   for (let seed = 1; seed <= 8; seed += 1) {
     const state = new ChatMachine();
     const watcher = new RowWatcher();
     const references = Array.from({ length: REFERENCES }, () => new ChatMachine());
-    for (const [round, batch] of batchesOf(logOf(seed)).entries()) {
+    for (const [round, batch] of batchesOf(await logOf(seed)).entries()) {
       for (const one of [state, ...references]) one.apply(round, batch);
       watcher.check(state);
       expect([seed, round, state.rowHashes]).toEqual([seed, round, sumOfRowHashes(state.image())]);

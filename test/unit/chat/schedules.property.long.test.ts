@@ -200,7 +200,7 @@ class Run {
   /** Lets time pass, and looks just before and at each instant at which something may happen. */
   wait(ms: number, mayExtend: boolean): void {
     const { model } = this;
-    for (const end = model.now + ms; model.now < end; ) {
+    for (const end = model.now + ms; model.now < end;) {
       const moments = model.limits.flatMap((at) => [at - DAY_MS - 1, at - DAY_MS, at - 1, at]);
       this.jumpTo(Math.min(end, ...moments.filter((at) => at > model.now)), { mayExtend });
     }
@@ -381,7 +381,7 @@ const step = fc.oneof(
   ...Object.entries(STEPS).map(([name, [weight]]) => ({ weight, arbitrary: fc.tuple(fc.constant(name), choices) })),
 );
 
-test('exactly one person is on call, as the model and the list of shifts predict, and each handover is announced once', () => {
+test('exactly one person is on call, as the model and the list of shifts predict, and each handover is announced once', async () => {
   const steps = fc.array(step, { maxLength: 50, size: 'max' });
   const property = fc.property(fc.constantFrom(...BEGINNINGS), choices, steps, (beginning, first, later) => {
     const run = new Run(beginning);
@@ -392,5 +392,5 @@ test('exactly one person is on call, as the model and the list of shifts predict
       expect(run.replica.digest()).toBe(run.world.state.digest());
     }
   });
-  fc.assert(property, { numRuns: 50, unbiased: true });
+  await fc.assert(property, { numRuns: 50, plugins: [fc.unbiased()] });
 });

@@ -64,8 +64,8 @@ test.each([
   for (const word of text.split(' ')) expect(marked(word, text)).toEqual(text.split(' '));
 });
 
-test('an indexed word contains no character that SQLite treats as a separator or as syntax', () => {
-  fc.assert(
+test('an indexed word contains no character that SQLite treats as a separator or as syntax', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.string(), (any, ascii) => {
       for (const word of wordsOf(`${any}℀ ½ ${ascii}`)) expect(word).toMatch(/^([a-z\d]|[^\0-\x7f])+$/u);
       // The fast path for ASCII must give the same words.
@@ -78,7 +78,9 @@ test('only the first 32 occurrences of a word in a text are located', () => {
   expect(placesOf(termsOf('a'), 'a '.repeat(33))[0]).toHaveLength(32);
 });
 
-test('search indexing and highlighting split any text into the same words', () => {
+test('search indexing and highlighting split any text into the same words', async () => {
   const unit = fc.constantFrom('a', 'B7', ' ', '!', '\n', 'é', 'x'.repeat(63));
-  fc.assert(fc.property(fc.string({ unit }), (text) => spacedWordsOf(text) === ['', ...wordsOf(text), ''].join(' ')));
+  await fc.assert(
+    fc.property(fc.string({ unit }), (text) => spacedWordsOf(text) === ['', ...wordsOf(text), ''].join(' ')),
+  );
 });

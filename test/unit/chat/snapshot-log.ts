@@ -225,8 +225,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
  * commands whose outcome the client has not received.
  */
 type Made =
-  | Entry
-  | { readonly type: 'does'; session: SessionId; back: number; unknown: number; commands: readonly Command[] };
+  Entry | { readonly type: 'does'; session: SessionId; back: number; unknown: number; commands: readonly Command[] };
 
 const assignment = fc.constantFrom('one', 'two');
 const made: fc.Arbitrary<Made> = fc.oneof(

@@ -30,13 +30,13 @@ function* walked(walk: SnapshotWalk, items = 3): Generator<unknown> {
 
 const cutAt = fc.double({ min: 0, max: 1, noNaN: true });
 
-test('the random logs contain every kind of command', () => {
-  const drawn = toGroupCommands(fc.sample(command, { numRuns: 12_000, seed: 1 })).map(({ type }) => type);
+test('the random logs contain every kind of command', async () => {
+  const drawn = toGroupCommands(await fc.sample(command, { numRuns: 12_000, seed: 1 })).map(({ type }) => type);
   expect(new Set(drawn)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
 });
 
-test('a state that is restored from a snapshot after each round stays equal to one that is never restored', () => {
-  fc.assert(
+test('a state that is restored from a snapshot after each round stays equal to one that is never restored', async () => {
+  await fc.assert(
     fc.property(logs, (log) => {
       const live = new ChatMachine();
       let restored = new ChatMachine();
@@ -53,44 +53,49 @@ test('a state that is restored from a snapshot after each round stays equal to o
   );
 });
 
-test('a snapshot written while commands are applied contains the state at its start, and a restore from it continues like the original', () => {
-  fc.assert(
-    fc.property(logs, cutAt, fc.infiniteStream(fc.integer({ min: 0, max: 3 })), (log, where, sizes) => {
-      const batches = batchesOf(log);
-      const cut = 1 + Math.floor(where * (batches.length - 1));
-      const then = applied(batches.slice(0, cut));
-      const state = applied(batches.slice(0, cut));
-      const walk = state.beginSnapshot();
-      const chunks: unknown[] = [];
-      const rest = [...batches.entries()].slice(cut).map(([round, batch]) => {
-        const result = told(state.apply(round, batch));
-        const items = sizes.next().value as number;
-        const chunk = items === 0 ? undefined : walk.next(items);
-        if (chunk !== undefined) chunks.push(stored(chunk));
-        return result;
-      });
-      chunks.push(...walked(walk, 1));
+test('a snapshot written while commands are applied contains the state at its start, and a restore from it continues like the original', async () => {
+  await fc.assert(
+    fc.property(
+      logs,
+      cutAt,
+      fc.iterator(fc.integer({ min: 0, max: 3 }), { minLength: Infinity }),
+      (log, where, sizes) => {
+        const batches = batchesOf(log);
+        const cut = 1 + Math.floor(where * (batches.length - 1));
+        const then = applied(batches.slice(0, cut));
+        const state = applied(batches.slice(0, cut));
+        const walk = state.beginSnapshot();
+        const chunks: unknown[] = [];
+        const rest = [...batches.entries()].slice(cut).map(([round, batch]) => {
+          const result = told(state.apply(round, batch));
+          const items = sizes.next().value as number;
+          const chunk = items === 0 ? undefined : walk.next(items);
+          if (chunk !== undefined) chunks.push(stored(chunk));
+          return result;
+        });
+        chunks.push(...walked(walk, 1));
 
-      const restored = fromChunks(chunks);
-      expect(everything(restored)).toEqual(everything(then));
-      expect(restored.digest()).toBe(then.digest());
-      expect(fullDigest(restored)).toBe(fullDigest(then));
-      expect([...batches.entries()].slice(cut).map(([round, batch]) => told(restored.apply(round, batch)))).toEqual(
-        rest,
-      );
-      expect(everything(restored)).toEqual(everything(state));
-      expect(restored.digest()).toBe(state.digest());
-      expect(fullDigest(restored)).toBe(fullDigest(state));
-    }),
+        const restored = fromChunks(chunks);
+        expect(everything(restored)).toEqual(everything(then));
+        expect(restored.digest()).toBe(then.digest());
+        expect(fullDigest(restored)).toBe(fullDigest(then));
+        expect([...batches.entries()].slice(cut).map(([round, batch]) => told(restored.apply(round, batch)))).toEqual(
+          rest,
+        );
+        expect(everything(restored)).toEqual(everything(state));
+        expect(restored.digest()).toBe(state.digest());
+        expect(fullDigest(restored)).toBe(fullDigest(state));
+      },
+    ),
     { numRuns: 25 },
   );
 });
 
-test('successive snapshots reuse unchanged table rows, and no row is mutated in place or outdated in a snapshot', () => {
+test('successive snapshots reuse unchanged table rows, and no row is mutated in place or outdated in a snapshot', async () => {
   const rowsOf = (state: ChatMachine) => state.tables.map((table) => table.rows());
   const encoded = (lists: ReturnType<typeof rowsOf>) =>
     JSON.stringify(TABLES.map((declared, at) => lists[at]?.map((row) => toRow(declared.row, row))));
-  fc.assert(
+  await fc.assert(
     fc.property(logs, (log) => {
       const state = new ChatMachine();
       const batches = batchesOf(log);
@@ -117,8 +122,8 @@ test('successive snapshots reuse unchanged table rows, and no row is mutated in 
   );
 });
 
-test('several snapshots that are written concurrently affect neither each other nor the state', () => {
-  fc.assert(
+test('several snapshots that are written concurrently affect neither each other nor the state', async () => {
+  await fc.assert(
     fc.property(logs, cutAt, cutAt, (log, one, other) => {
       const batches = batchesOf(log);
       const cuts = [one, other].map((where) => 1 + Math.floor(where * (batches.length - 1)));
@@ -138,8 +143,8 @@ test('several snapshots that are written concurrently affect neither each other 
   );
 });
 
-test('two servers whose states differ after a log round have different digests for that round', () => {
-  fc.assert(
+test('two servers whose states differ after a log round have different digests for that round', async () => {
+  await fc.assert(
     fc.property(logs, cutAt, (log, where) => {
       const batches = batchesOf(log);
       const at = Math.floor(where * batches.length);
@@ -159,8 +164,8 @@ test('two servers whose states differ after a log round have different digests f
   );
 });
 
-test('the events that a person has missed are exactly the retained events of the rooms that the person was in when each event happened', () => {
-  fc.assert(
+test('the events that a person has missed are exactly the retained events of the rooms that the person was in when each event happened', async () => {
+  await fc.assert(
     fc.property(logs, fc.nat(60), (log, after) => {
       const state = new ChatMachine();
       const batches = batchesOf(log);

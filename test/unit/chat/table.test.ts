@@ -27,9 +27,9 @@ const writes = fc.record({
   }),
 });
 
-test('after any writes, the rows, indexes, quotas, changes and hash of a table match those computed from a plain map', () => {
+test('after any writes, the rows, indexes, quotas, changes and hash of a table match those computed from a plain map', async () => {
   const hash = hasherOf(Row, 'things');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(writes)), (rounds) => {
       const things = new Table(Things);
       const model = new Map<string, Row>();

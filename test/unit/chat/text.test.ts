@@ -9,8 +9,8 @@ const texts = fc.oneof(
   fc.string({ unit: 'grapheme', minLength: 6000, maxLength: 6100 }),
 );
 
-test("the UTF-8 length of a text matches Node's byte length", () => {
-  fc.assert(
+test("the UTF-8 length of a text matches Node's byte length", async () => {
+  await fc.assert(
     fc.property(texts, (text) => {
       expect(utf8Length(text)).toBe(Buffer.byteLength(text));
     }),
@@ -42,8 +42,8 @@ test.each([
 describe('texts packed into one buffer', () => {
   const all = fc.array(fc.string({ unit: 'binary', maxLength: 12 }), { minLength: 1, maxLength: 9 });
 
-  test('unpack to the same texts, whole or sliced', () => {
-    fc.assert(
+  test('unpack to the same texts, whole or sliced', async () => {
+    await fc.assert(
       fc.property(all, fc.nat(8), fc.nat(8), (texts, one, other) => {
         const made = Texts.of(texts);
         expect(made.toStrings()).toEqual(texts);
@@ -58,9 +58,9 @@ describe('texts packed into one buffer', () => {
     );
   });
 
-  test('pass `arePlain` only if each is printable ASCII, not blank, and within the length limit', () => {
+  test('pass `arePlain` only if each is printable ASCII, not blank, and within the length limit', async () => {
     const plain = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 9 }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(plain, (texts) => {
         const expected = texts.every((said) => /^[\t\n\x20-\x7e]{1,7}$/.test(said) && said.trim() !== '');
         expect(Texts.of(texts).arePlain(7)).toBe(expected);

@@ -154,7 +154,7 @@ const steps = fc.array(
   { maxLength: 30, size: 'max' },
 );
 
-test('one theft report or recovery locks the thief out, and unrelated credentials keep working', () => {
+test('one theft report or recovery locks the thief out, and unrelated credentials keep working', async () => {
   const property = fc.property(
     fc.constantFrom(...OWN),
     steps,
@@ -236,7 +236,7 @@ test('one theft report or recovery locks the thief out, and unrelated credential
       }
     },
   );
-  fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: 150 });
 });
 
 const ADMIN_MOVES = [
@@ -265,7 +265,7 @@ const adminMoves = fc.array(
   { maxLength: 30, size: 'max' },
 );
 
-test("recovering an admin's account locks the thief out of every account, and the admin's earlier invitees keep access", () => {
+test("recovering an admin's account locks the thief out of every account, and the admin's earlier invitees keep access", async () => {
   const property = fc.property(adminMoves, (moves) => {
     const chat = new Chat();
     chat.sends(ALICE, { type: 'role', who: 'bob', role: 'admin' });
@@ -316,5 +316,5 @@ test("recovering an admin's account locks the thief out of every account, and th
     expect([...devices.filter(chat.works), ...late]).toEqual([]);
     expect(mustWork.filter(chat.works)).toEqual(mustWork);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

@@ -173,8 +173,8 @@ test.each([
   expect(safeName(name)).toBe(safe);
 });
 
-test('any file name is sanitized to a short name without a path, and is fully escaped in its URL', () => {
-  fc.assert(
+test('any file name is sanitized to a short name without a path, and is fully escaped in its URL', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string({ unit: 'binary', size: 'large' }), fc.string()), (wanted) => {
       const name = safeName(wanted);
       expect([utf8Length(name) <= 200, /^[.~ -]|[/\\\p{Cc}]|[. ]$/u.test(name)]).toEqual([true, false]);

@@ -11,8 +11,8 @@ function parses(text: string): boolean {
   }
 }
 
-test("the configuration's JSON parser accepts any valid JSON", () => {
-  fc.assert(
+test("the configuration's JSON parser accepts any valid JSON", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(undefined, 1, '\t'), (value, indent) => {
       const text = JSON.stringify(value, null, indent);
       expect(parseJson('file', text)).toEqual({ value: JSON.parse(text) });
@@ -20,14 +20,14 @@ test("the configuration's JSON parser accepts any valid JSON", () => {
   );
 });
 
-test('JSON with one changed, missing or extra character is refused if and only if JSON.parse refuses it', () => {
+test('JSON with one changed, missing or extra character is refused if and only if JSON.parse refuses it', async () => {
   const change = fc.record({
     value: fc.jsonValue({ maxDepth: 3 }),
     at: fc.nat(),
     lost: fc.nat(2),
     put: fc.constantFrom(...'{}[],:"0-1e.\\u \ntfn\u0001', ''),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(change, ({ value, at, lost, put }) => {
       const whole = JSON.stringify(value);
       const from = at % (whole.length + 1);

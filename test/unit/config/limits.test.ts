@@ -34,8 +34,8 @@ const NAMES = Object.keys(BOUNDS) as (keyof LimitSettings)[];
 const limits = mapLimits(([min, max]) => fc.integer({ min, max }));
 const balancers = [{ id: 1, clients: 'tcp://127.0.0.1:1', servers: 'tcp://127.0.0.1:2' }];
 
-test('every valid configuration gives consistent limits above 0', () => {
-  fc.assert(
+test('every valid configuration gives consistent limits above 0', async () => {
+  await fc.assert(
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
       for (const part of Object.values(limitsOf({ ...DEFAULT_TIMEOUTS, ...timeouts }, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {

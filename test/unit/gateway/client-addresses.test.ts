@@ -42,7 +42,7 @@ describe('the PROXY protocol header', () => {
     binary('21 11 ffff'),
   ])('is rejected if malformed (case %#)', (header) => expect(readProxyHeader(header)).toBe('malformed'));
 
-  test('can consist of arbitrary bytes without making the parser throw', () => {
+  test('can consist of arbitrary bytes without making the parser throw', async () => {
     const start = fc.constantFrom(
       V1.subarray(0, 6),
       V1.subarray(0, 11),
@@ -50,7 +50,7 @@ describe('the PROXY protocol header', () => {
       binary('21 11 00'),
       binary('21 21 00'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         start,
         fc.uint8Array({ maxLength: 300 }),

@@ -3,9 +3,9 @@ import { packCounts, unpackCounts } from '../../../src/lib/compact';
 import { count, flatListOf, fromRow, listOf, text } from '../../../src/lib/schema';
 import { valuesOf } from './values';
 
-test('packing a list of numbers and unpacking it returns the same numbers', () => {
+test('packing a list of numbers and unpacking it returns the same numbers', async () => {
   const edges = [15, 30, 31, 32, 45].flatMap((bits) => [2 ** bits - 1, 2 ** bits]);
-  fc.assert(
+  await fc.assert(
     fc.property(valuesOf(listOf(count)), (counts) => {
       const packed = packCounts([...counts, ...edges]);
       expect(unpackCounts(packed)).toEqual([...counts, ...edges]);

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { has, type RangeSet, sizeOf, withRange } from '../../../src/lib/range-set';
 
-test('after any sequence of changes, a range set has the same members as a plain array of booleans, and has no empty or adjacent ranges', () => {
-  fc.assert(
+test('after any sequence of changes, a range set has the same members as a plain array of booleans, and has no empty or adjacent ranges', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(11), fc.nat(11), fc.boolean())), (changes) => {
       const flags = Array<boolean>(13).fill(false);
       let set: RangeSet = [];

@@ -11,9 +11,9 @@ describe('a token bucket', () => {
     expect([1, 2, 1].map((count) => bucket.take(count, 100_000))).toEqual([true, true, false]);
   });
 
-  test('never grants more in total than its burst size, plus one large request, plus the tokens that were refilled', () => {
+  test('never grants more in total than its burst size, plus one large request, plus the tokens that were refilled', async () => {
     const takes = fc.array(fc.record({ afterMs: fc.nat(500), count: fc.integer({ min: 1, max: 20 }) }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 30 }), takes, (rate, burst, all) => {
         const bucket = new TokenBucket(rate, burst, 0);
         let nowMs = 0;

@@ -10,8 +10,8 @@ import { act, actions, faults } from './faults';
 import { CALM, Cluster, HASTY_LIMITS } from './harness';
 
 describe.each([1, 3, 5, 7])('%i Paxos servers', (count) => {
-  test('agree on every round under random faults, and commit new commands once the faults stop', () => {
-    fc.assert(
+  test('agree on every round under random faults, and commit new commands once the faults stop', async () => {
+    await fc.assert(
       fc.property(fc.nat(1_000_000), faults, actions, (seedOfRun, trouble, schedule) => {
         const cluster = new Cluster(count, seedOfRun, HASTY_LIMITS).startAll();
         if (seedOfRun % 2 === 0) cluster.elect();

@@ -11,8 +11,8 @@ import { TEST_LIMITS } from './harness';
 
 describe('ballots', () => {
   const any = fc.record({ counter: fc.nat(3), server: fc.nat(3) });
-  test('are totally ordered', () => {
-    fc.assert(
+  test('are totally ordered', async () => {
+    await fc.assert(
       fc.property(any, any, any, (a, b, c) => {
         expect(Math.sign(compareBallots(a, b))).toBe(0 - Math.sign(compareBallots(b, a)));
         expect(compareBallots(a, b) === 0).toBe(sameBallot(a, b));
@@ -51,8 +51,8 @@ describe('a quorum', () => {
 });
 
 describe('the Paxos log', () => {
-  test('holds rounds in any order, with gaps', () => {
-    fc.assert(
+  test('holds rounds in any order, with gaps', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(40)), fc.integer({ min: 1, max: 5 }), (rounds, pageRounds) => {
         const log = new Log();
         for (const round of rounds) log.set(accepted(round, ballot(1, 1), `v${round}`));
@@ -169,9 +169,9 @@ describe("a replica's durable state", () => {
 });
 
 describe('the backlog of commands to propose', () => {
-  test('returns commands in order, in batches of the requested size', () => {
+  test('returns commands in order, in batches of the requested size', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.integer({ min: 1, max: 60 }), (lengths, maxBytes) => {
         const backlog = new Backlog(1_000_000);
         const commands = lengths.map((length, index) => bytes(String(index % 10).repeat(length)));

@@ -272,7 +272,7 @@ describe('events that are no longer in memory', () => {
     server.assign(9);
     server.open(9, 2, 'bob', { position: 2, resume: true });
     const seen: string[] = [];
-    for (let after = 2, live = false; !live; ) {
+    for (let after = 2, live = false; !live;) {
       server.request(9, { type: 'read', after });
       await server.work();
       const page = server.toldTo(9, 'page').at(-1);
@@ -338,7 +338,7 @@ test('a page of events never exceeds the size limit of a wire message', () => {
   server.assign(8);
   server.open(8, 1, 'alice', { position: 1, resume: true });
   const seen: string[] = [];
-  for (let after = 1, live = false; !live; ) {
+  for (let after = 1, live = false; !live;) {
     server.request(8, { type: 'read', after });
     const page = server.toldTo(8, 'page').at(-1);
     expect(eventsOf(page?.runs ?? []).length).toBeLessThanOrEqual(2);

@@ -74,7 +74,7 @@ class Cluster {
   }
 
   pass(ms: number): void {
-    for (const end = this.timeMs + ms; ; ) {
+    for (const end = this.timeMs + ms; ;) {
       this.hear();
       for (const { clock } of this.up) clock.tick();
       if (this.leader > 0 && !this.isIdle) this.commit();

@@ -39,57 +39,54 @@ interface Said {
 }
 
 test('an indexed search returns the same messages as a linear scan, newest first', async () => {
-  const property = fc.asyncProperty(
-    fc.array(fc.tuple(step, query), { size: 'medium', maxLength: 60 }),
-    async (steps) => {
-      const server = new ServerHarness({ snapshotBytes: 1500, erasePauseMs: 100, ...UNLIMITED_QUERIES });
-      const seqs = [1, 1];
-      const does = async (who: number, command: Command) => {
-        seqs[who] = (seqs[who] as number) + 1;
-        server.submit(who + 1, who + 1, seqs[who], [command]);
-        await server.work();
-        server.pass(20);
-      };
-      for (const [who, nick] of NICKS.entries()) {
-        server.enter(who + 1, who + 1, nick);
-        await does(who, { type: 'join', room: 'dev' });
+  const property = fc.property(fc.array(fc.tuple(step, query), { size: 'medium', maxLength: 60 }), async (steps) => {
+    const server = new ServerHarness({ snapshotBytes: 1500, erasePauseMs: 100, ...UNLIMITED_QUERIES });
+    const seqs = [1, 1];
+    const does = async (who: number, command: Command) => {
+      seqs[who] = (seqs[who] as number) + 1;
+      server.submit(who + 1, who + 1, seqs[who], [command]);
+      await server.work();
+      server.pass(20);
+    };
+    for (const [who, nick] of NICKS.entries()) {
+      server.enter(who + 1, who + 1, nick);
+      await does(who, { type: 'join', room: 'dev' });
+    }
+    const all: Said[] = [];
+    for (const [{ act, who, which, text }, requested] of steps) {
+      const message = all[which % all.length];
+      if (act === 'say') {
+        const room = ROOMS[which % 2] as string;
+        all.push({ who, room, index: 1 + all.filter((one) => one.room === room).length, text });
+        await does(who, say(text, room));
+      } else if (act === 'wait') server.pass(6000, 1000);
+      else if (act !== 'search' && message?.text) {
+        await does(message.who, { type: act, room: message.room, index: message.index, text });
+        message.text = act === 'edit' ? text : '';
+      } else {
+        const found: string[] = [];
+        let before = 0;
+        do {
+          const answers = server.toldTo(1, 'found').length;
+          server.request(1, searchRequest(requested.text, { ...requested, before }));
+          while (server.toldTo(1, 'found').length === answers) {
+            await server.work();
+            server.pass(10);
+          }
+          const answer = server.toldTo(1, 'found')[answers];
+          expect(answer?.indexed).toBe(100);
+          found.push(...eventsOf(answer?.runs ?? []).map((one) => `${one.room} ${one.index} ${one.text}`));
+          before = answer?.before ?? 0;
+        } while (before > 0);
+        const wanted = all
+          .filter((one) => [one.room, ''].includes(requested.room) && [NICKS[one.who], ''].includes(requested.from))
+          .filter((one) => !requested.hasLink || one.text.includes('https'))
+          .filter((one) => placesOf(inflectedTermsOf(requested.text), one.text).every(({ length }) => length > 0));
+        expect(found).toEqual(wanted.reverse().map((one) => `${one.room} ${one.index} ${one.text}`));
       }
-      const all: Said[] = [];
-      for (const [{ act, who, which, text }, requested] of steps) {
-        const message = all[which % all.length];
-        if (act === 'say') {
-          const room = ROOMS[which % 2] as string;
-          all.push({ who, room, index: 1 + all.filter((one) => one.room === room).length, text });
-          await does(who, say(text, room));
-        } else if (act === 'wait') server.pass(6000, 1000);
-        else if (act !== 'search' && message?.text) {
-          await does(message.who, { type: act, room: message.room, index: message.index, text });
-          message.text = act === 'edit' ? text : '';
-        } else {
-          const found: string[] = [];
-          let before = 0;
-          do {
-            const answers = server.toldTo(1, 'found').length;
-            server.request(1, searchRequest(requested.text, { ...requested, before }));
-            while (server.toldTo(1, 'found').length === answers) {
-              await server.work();
-              server.pass(10);
-            }
-            const answer = server.toldTo(1, 'found')[answers];
-            expect(answer?.indexed).toBe(100);
-            found.push(...eventsOf(answer?.runs ?? []).map((one) => `${one.room} ${one.index} ${one.text}`));
-            before = answer?.before ?? 0;
-          } while (before > 0);
-          const wanted = all
-            .filter((one) => [one.room, ''].includes(requested.room) && [NICKS[one.who], ''].includes(requested.from))
-            .filter((one) => !requested.hasLink || one.text.includes('https'))
-            .filter((one) => placesOf(inflectedTermsOf(requested.text), one.text).every(({ length }) => length > 0));
-          expect(found).toEqual(wanted.reverse().map((one) => `${one.room} ${one.index} ${one.text}`));
-        }
-      }
-      server.index.close();
-    },
-  );
+    }
+    server.index.close();
+  });
   await fc.assert(property, { numRuns: 15 });
 });
 

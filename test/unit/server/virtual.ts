@@ -196,7 +196,7 @@ export class VirtualCluster {
   }
 
   async pass(ms: number): Promise<void> {
-    for (const end = this.nowMs + ms; this.nowMs < end; ) {
+    for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs += TICK_MS;
       this.agenda.push(...this.later.filter(({ atMs }) => atMs <= this.nowMs).map(({ task }) => task));
       this.later = this.later.filter(({ atMs }) => atMs > this.nowMs);

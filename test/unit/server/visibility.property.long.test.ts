@@ -343,9 +343,9 @@ class Scene {
   }
 
   /** Sends every command that names a room, from an account that may not read the room. */
-  checkRefusals(nick: string, room: string): void {
+  async checkRefusals(nick: string, room: string): Promise<void> {
     for (const schema of GroupCommand.members.filter(({ type }) => type !== 'messages')) {
-      const [sample] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 });
+      const [sample] = await fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 });
       if (!sample || !('room' in sample)) continue;
       const valid = { room, who: 'ann', nick: 'ann', name: 'name', text: 'text', index: 1, create: false };
       this.does(nick, { ...sample, ...valid } as unknown as Command);
@@ -376,7 +376,7 @@ class Scene {
   /** Acts as the gateway, and checks all push notifications and mails for leaked secrets. */
   async checkPushes(): Promise<void> {
     const { server, model, gateway } = this;
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       server.request(GATEWAY, { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing: [] });
       await server.work();
       const { notifications = [], pushes = [], mails = [] } = server.toldTo(GATEWAY, 'mails').at(-1) ?? {};
@@ -552,7 +552,7 @@ const step: fc.Arbitrary<Step> = fc.record({
 });
 
 test('after any sequence of changes to rooms, people and bots, every kind of request gives each account only what it may read', async () => {
-  const property = fc.asyncProperty(fc.noBias(fc.array(step, { maxLength: 24, size: 'max' })), async (steps) => {
+  const property = fc.property(fc.noBias(fc.array(step, { maxLength: 24, size: 'max' })), async (steps) => {
     const scene = new Scene();
     for (const one of steps) {
       await scene.take(one);
@@ -584,5 +584,5 @@ test.each<[string, Step['person'] | Step['bot'], Step['act'][]]>([
   expect(scene.model.rooms.map((room) => scene.model.mayRead(nick, room))).toEqual([false, true]);
   await scene.checkAnswers([nick]);
   await scene.checkPushes();
-  scene.checkRefusals(nick, 'first');
+  await scene.checkRefusals(nick, 'first');
 });

@@ -43,8 +43,8 @@ test.each([
 
 const anyText = fc.string({ unit: 'grapheme', maxLength: 60 });
 
-test('the width of normalized text is the sum of the widths of its characters', () => {
-  fc.assert(
+test('the width of normalized text is the sum of the widths of its characters', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const shown = normalizeWidth(text);
       const characters = [...shown].map(cellsOfCharacter);
@@ -69,8 +69,8 @@ test.each([
   },
 );
 
-test('padTo pads or truncates any text to exactly the given width', () => {
-  fc.assert(
+test('padTo pads or truncates any text to exactly the given width', async () => {
+  await fc.assert(
     fc.property(anyText, fc.nat(40), (text, width) => {
       expect(cellsOf(padTo(normalizeWidth(text), width))).toBe(width);
     }),
@@ -99,8 +99,8 @@ describe('line wrapping', () => {
     expect(wrap('', 6, '  | ', true)).toEqual(['|']);
   });
 
-  test('no row is too wide, and no printable text is lost', () => {
-    fc.assert(
+  test('no row is too wide, and no printable text is lost', async () => {
+    await fc.assert(
       fc.property(anyText, fc.integer({ min: 4, max: 30 }), fc.nat(8), (text, width, indent) => {
         const given = normalizeWidth(text);
         const rows = wrap(given, width, ' '.repeat(indent));

@@ -232,7 +232,7 @@ describe('the input history', () => {
   });
 });
 
-test('splitting a long text into graphemes chunk by chunk gives the same result as all at once', () => {
+test('splitting a long text into graphemes chunk by chunk gives the same result as all at once', async () => {
   const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
   const unit = fc.constantFrom(
     'a',
@@ -249,7 +249,7 @@ test('splitting a long text into graphemes chunk by chunk gives the same result 
     '\u1161',
     '\ud800',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(unit, { minLength: 50, maxLength: 300 }), (units) => {
       const text = units.join('');
       expect(graphemes(text)).toEqual([...segmenter.segment(text)].map(({ segment }) => segment));
@@ -313,8 +313,8 @@ describe('for any sequence of keys', () => {
     return edit(now.editor, now.cut, names.includes(value) ? keyOf(value) : { sequence: value }, 5) ?? now;
   }
 
-  test('the cursor stays on a grapheme boundary, and no grapheme is split', () => {
-    fc.assert(
+  test('the cursor stays on a grapheme boundary, and no grapheme is split', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let now: Edited = { editor: EMPTY_EDITOR, cut: '' };
         for (const one of steps) {
@@ -329,9 +329,9 @@ describe('for any sequence of keys', () => {
     );
   });
 
-  test('undoing every step restores the original text, and redoing every step restores the final text', () => {
+  test('undoing every step restores the original text, and redoing every step restores the final text', async () => {
     const unsent = step.filter(({ type }) => type !== 'enter');
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.array(unsent, { maxLength: 60 }), (beginning, steps) => {
         const start: Editor = { ...EMPTY_EDITOR, ...draftOf(beginning), history: ['earlier', 'later'], historyAt: 2 };
         const end = steps.reduce(happened, { editor: start, cut: '' }).editor;
@@ -346,8 +346,8 @@ describe('for any sequence of keys', () => {
     );
   });
 
-  test('cutting to the start or end of the line and pasting it back changes nothing', () => {
-    fc.assert(
+  test('cutting to the start or end of the line and pasting it back changes nothing', async () => {
+    await fc.assert(
       fc.property(text, text, fc.constantFrom('C-u', 'C-k'), (one, other, kill) => {
         // Line breaks are removed first, because cutting one could merge the graphemes on both sides of it, and so move the cursor.
         const whole = (one + other).replaceAll('\n', '');

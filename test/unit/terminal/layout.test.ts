@@ -40,7 +40,7 @@ test.each([8, 9, 10, 11])(
   },
 );
 
-test('in a window of at least 64 columns, a 60-character line of text or code is not wrapped, whichever side panes are open', () => {
+test('in a window of at least 64 columns, a 60-character line of text or code is not wrapped, whichever side panes are open', async () => {
   const line = `${'x'.repeat(30)} ${'y'.repeat(29)}`;
   const situation = fc.record({
     columns: fc.integer({ min: 64, max: 220 }),
@@ -57,7 +57,7 @@ test('in a window of at least 64 columns, a 60-character line of text or code is
     hasThread: true,
     hasClusterPane: true,
   } as const;
-  fc.assert(
+  await fc.assert(
     fc.property(situation, ({ columns, timestamps, nick, hasOtherRoom, hasThread, hasClusterPane }) => {
       const story = at(columns).prefer({ timestamps });
       story.hear(said(2, { nick, text: `${line}\n\`\`\`\n${line}\n\`\`\`\n${'z'.repeat(300)}` }));

@@ -63,14 +63,14 @@ function abandoned(content: string, pid = GONE, start = 1): string {
   return file;
 }
 
-test('a saved session is read back unchanged', () => {
+test('a saved session is read back unchanged', async () => {
   const { holds } = SavedSession;
   if (holds.kind !== 'checked') throw new Error('its sequence numbers are not checked');
   const sessions = (valuesOf(holds.inner) as fc.Arbitrary<SavedSession>).map((session) => {
     const settled = session.settled % 1_000_000;
     return { ...session, logId: 'b'.repeat(16), settled, sent: settled + session.commands.length, done: [] };
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.constant(KEPT), sessions), (session) => {
       expect(decodeFile(OUTBOX_FILE, encodeFile(OUTBOX_FILE, session))).toEqual(session);
     }),

@@ -14,7 +14,7 @@ function conversation(story: Story): readonly string[] {
 /** Collects all rows of the overlay by scrolling through it. */
 function everyRow(story: Story): ReadonlySet<string> {
   const rows = new Set<string>();
-  for (let shown = conversation(story), before: readonly string[] = []; shown.join() !== before.join(); ) {
+  for (let shown = conversation(story), before: readonly string[] = []; shown.join() !== before.join();) {
     for (const row of shown.slice(1)) rows.add(row);
     before = shown;
     shown = conversation(story.press('pagedown'));

@@ -46,7 +46,7 @@ test.each(Object.keys(STORIES))(
   async (name) => {
     const size = fc.record({ columns: fc.integer({ min: 20, max: 160 }), rows: fc.integer({ min: 5, max: 50 }) });
     await fc.assert(
-      fc.asyncProperty(fc.array(size, { minLength: 1, maxLength: 5 }), async (sizes) => {
+      fc.property(fc.array(size, { minLength: 1, maxLength: 5 }), async (sizes) => {
         const shown = new Shown(storyOf(name, SIZES[0] as Size));
         await shown.lines();
         for (const { columns, rows } of sizes) await shown.resize(columns, rows);

@@ -130,12 +130,12 @@ describe('a notice while the pane is scrolled up', () => {
   });
 });
 
-test('a message counts as read if and only if it has been on screen', () => {
+test('a message counts as read if and only if it has been on screen', async () => {
   const happenings = fc.array(
     fc.oneof(fc.constantFrom('hear', 'hear', 'hear', 'own', 'pageup', 'pagedown', 'blur', 'focus', 'away', 'back')),
     { maxLength: 60 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(happenings, (all) => {
       const story = Story.online()
         .hear(...messages(2, 40))

@@ -257,8 +257,8 @@ const FOUND: readonly Step[] = [
   { what: 'answer' },
 ];
 
-test('exactly the messages that were never on screen are unread, and the divider precedes them', () => {
-  fc.assert(
+test('exactly the messages that were never on screen are unread, and the divider precedes them', async () => {
+  await fc.assert(
     fc.property(fc.array<Step>(step, { maxLength: 80, size: 'max' }), (steps) => {
       const reader = new Reader();
       const { story } = reader;

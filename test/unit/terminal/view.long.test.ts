@@ -60,7 +60,7 @@ test('the member list is hidden in a one-to-one conversation, and when no room i
   expect(layoutOf(story.change({ current: newRoom(NO_ROOM, 0) }).state)).toMatchObject({ people: 0, conversation: 91 });
 });
 
-test('at any window size, the content of each pane fits into it', () => {
+test('at any window size, the content of each pane fits into it', async () => {
   const text = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 200 }), fc.string({ unit: 'binary', maxLength: 40 }));
   const step = fc.oneof(
     text.map((said) => ({ what: 'say', said })),
@@ -75,7 +75,7 @@ test('at any window size, the content of each pane fits into it', () => {
       said: `${columns} ${rows}`,
     })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const story = Story.online();
       let index = 1;

@@ -99,10 +99,10 @@ test.each([
   expect(client.pageUp().effects()).toEqual([]);
 });
 
-test('fetched messages are inserted in order, whatever is loaded already', () => {
+test('fetched messages are inserted in order, whatever is loaded already', async () => {
   const places = fc.uniqueArray(fc.integer({ min: 2, max: 40 }), { minLength: 1, maxLength: 20 });
   const pages = fc.array(fc.tuple(places, fc.boolean()), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(pages, fc.nat(30), (pages, below) => {
       let room: RoomModel = TestClient.online().chat.current;
       const all = new Set<number>();

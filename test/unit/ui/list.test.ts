@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { List } from '../../../src/ui/list';
 
-test('List is immutable, and behaves like an array', () => {
+test('List is immutable, and behaves like an array', async () => {
   const step = fc.record({
     from: fc.nat(),
     add: fc.option(fc.integer()),
     before: fc.boolean(),
     max: fc.integer({ min: 1, max: 9 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.integer(), { maxLength: 9 }), fc.array(step, { maxLength: 60 }), (first, steps) => {
       const all: { readonly list: List<number>; readonly array: readonly number[] }[] = [
         { list: List.of(first), array: first },

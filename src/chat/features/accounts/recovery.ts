@@ -60,7 +60,7 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
   // Trust the credential of the admin who does the recovery, and the admin's own earlier credentials from which it
   // descends. Devices that the admin has added with any of these are then not suspended either.
   const kept = new Set<number>();
-  for (let row = by; row && row.owner === by?.owner && !kept.has(row.id); ) {
+  for (let row = by; row && row.owner === by?.owner && !kept.has(row.id);) {
     kept.add(row.id);
     row = state.table(Credentials).get(String(row.parent));
   }

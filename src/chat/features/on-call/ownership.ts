@@ -30,10 +30,7 @@ export const REMINDER_MS = DAY_MS;
 const OVERFLOW_EXPIRY_MS = 30 * MINUTE_MS;
 /** A new card is a follow-up if this many owned cards have the same title apart from its numbers. */
 const SIMILAR_CARDS = 3;
-/**
- * A new row names its optional fields too. In Node 20, a copy that adds a field gets a hidden class of its own, which is larger
- * than the row.
- */
+/** The fields of an alert that nobody owns. */
 const UNOWNED = { owner: undefined, mayBeNew: undefined, dueAt: undefined };
 
 type Reported = Pick<TrackedAlert, 'author' | 'room' | 'key' | 'index' | 'severity'>;

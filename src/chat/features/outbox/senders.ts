@@ -55,7 +55,6 @@ interface Offer {
 
 /** The offer of the gateway that sends a channel's notifications; undefined if no running gateway does. */
 export function presentOffer(state: ChatState, channel: ChannelName): Offer | undefined {
-  // This runs on every tick. In Node 20, a field added after the spread would leave a new hidden class in the old heap each time.
   const pushes = { problem: '', ...state.table(PushSender).of() };
   const mail = state.table(MailService).of();
   // A gateway of 0.5.0 makes no offers, and sends mail only while it also sends the pushes.

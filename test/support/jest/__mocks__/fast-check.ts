@@ -5,8 +5,20 @@ import { SEED, TIMES } from '../../seeds';
 const real = jest.requireActual<typeof fc>('fast-check');
 real.configureGlobal({ seed: SEED });
 
-const assert = ((property: fc.IRawProperty<unknown>, parameters: fc.Parameters<unknown> = {}) =>
-  real.assert(property, { ...parameters, numRuns: TIMES * (parameters.numRuns ?? 100) })) as typeof fc.assert;
+let runningAssertions = 0;
+
+const assert: typeof fc.assert = (property, parameters = {}) => {
+  runningAssertions += 1;
+  const numRuns = TIMES * (parameters.numRuns ?? 100);
+  return real.assert(property, { ...parameters, numRuns }).finally(() => {
+    runningAssertions -= 1;
+  });
+};
+
+// A test that does not wait for its property would pass whatever the property finds.
+afterEach(() => {
+  if (runningAssertions > 0) throw new Error('the test has ended before its property; write `await fc.assert`');
+});
 
 const SURROGATES = { first: 0xd800, count: 0x800 };
 

@@ -174,7 +174,7 @@ export class WatchedChat {
     const { world, model } = this;
     model.onSweep();
     this.gateways.sendDue();
-    for (let sweeps = 0; isSweepDue(world.state, { time: this.wallTime, monotonicTime: world.timeMs }); ) {
+    for (let sweeps = 0; isSweepDue(world.state, { time: this.wallTime, monotonicTime: world.timeMs });) {
       if (++sweeps > 20) this.fail('sweeps never end');
       this.apply({ type: 'sweep' });
     }

@@ -159,7 +159,7 @@ export class Roster {
     const chain = new Set<Group>();
     const found: Person[] = [];
     let leftMs = elapsedMs;
-    for (let one = this.groups.get(group); one && !chain.has(one) && leftMs >= 0; ) {
+    for (let one = this.groups.get(group); one && !chain.has(one) && leftMs >= 0;) {
       const members = membersOf(one).flatMap((nick) => this.people.get(nick) ?? []);
       chain.add(one);
       found.push(...members);

@@ -43,9 +43,9 @@ test.each([
   expect(parsePlace(text, NOW)).toBeUndefined();
 });
 
-test('a message link parses back to its room and position, for any room name', () => {
+test('a message link parses back to its room and position, for any room name', async () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 }).filter((room) => room.isWellFormed());
-  fc.assert(
+  await fc.assert(
     fc.property(name, fc.integer({ min: 1, max: 10 ** 15 - 1 }), (room, position) => {
       // A link to a message in a conversation contains the nicks of both participants.
       const named = room.replace(/^@/, 'ann+');

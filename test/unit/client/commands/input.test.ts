@@ -256,14 +256,14 @@ test('the help of the headless modes omits commands that need the terminal UI', 
   expect(missing('json').filter((name) => !missing('plain').includes(name))).toEqual([]);
 });
 
-test('parsing never throws, whatever the input line', () => {
+test('parsing never throws, whatever the input line', async () => {
   const line = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc
       .tuple(fc.constantFrom(...COMMANDS.map(({ name }) => name)), fc.string({ unit: 'binary' }))
       .map(([name, rest]) => `/${name} ${rest}`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(line, fc.constantFrom('lobby', '@bob', ''), (text, room) => {
       expect(parseInput(text, room, 'window').type).toEqual(expect.any(String));
       expect(parseJsonInput(text, room).action.type).toEqual(expect.any(String));
@@ -422,7 +422,7 @@ describe('lines of standard input', () => {
       { minLength: 1, maxLength: 8 },
     );
     await fc.assert(
-      fc.asyncProperty(texts, fc.integer({ min: 1, max: 7 }), async (lines, size) => {
+      fc.property(texts, fc.integer({ min: 1, max: 7 }), async (lines, size) => {
         const bytes = Buffer.from(lines.map((line) => `${line.toWellFormed()}\n`).join(''));
         const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
           bytes.subarray(at * size, (at + 1) * size),

@@ -205,8 +205,8 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
   expect(rooms.sort()).toEqual(client.rooms.toSorted());
 }
 
-test('each post is in the log once, in order and acknowledged, and no client misses a message', () => {
-  fc.assert(
+test('each post is in the log once, in order and acknowledged, and no client misses a message', async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5, 30), fc.boolean(), (seed, losses, expires) => {
       const { cluster, clients } = run(seed, losses, { expires });
       const said = cluster.events.filter(({ kind }) => kind === 'message');
@@ -233,8 +233,8 @@ test('each post is in the log once, in order and acknowledged, and no client mis
   );
 });
 
-test('after all servers are restored from an older copy, every client sees the messages posted since, and keeps working', () => {
-  fc.assert(
+test('after all servers are restored from an older copy, every client sees the messages posted since, and keeps working', async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5), (seed, losses) => {
       const { cluster, clients, copied } = run(seed, losses, { isRolledBack: true });
       const since = cluster.events.slice(copied).filter(({ kind }) => kind === 'message');

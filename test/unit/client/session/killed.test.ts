@@ -147,8 +147,8 @@ function run(seed: number, losses: number, expires: boolean): { said: readonly s
   return { said: cluster.events.filter(({ kind }) => kind === 'message').map(({ text }) => text), windows };
 }
 
-test('despite random kills and ended sessions, each saved post is logged once, in typing order', () => {
-  fc.assert(
+test('despite random kills and ended sessions, each saved post is logged once, in typing order', async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.constantFrom(0, 5, 20), fc.boolean(), (seed, losses, expires) => {
       const { said, windows } = run(seed, losses, expires);
       expect(said).toEqual(windows.typed.filter((text) => said.includes(text)));

@@ -27,7 +27,7 @@ describe('when a client posts,', () => {
     expect(script.session.unconfirmed).toBe(1);
   });
 
-  test("a client stays within the balancer's rate limit, however fast its posts are acknowledged", () => {
+  test("a client stays within the balancer's rate limit, however fast its posts are acknowledged", async () => {
     const { client, balancer } = defaultLimits();
     const codec = createClientCodec('test');
     const kinds = fc.record({ bytes: fc.integer({ min: 1, max: 20_000 }), atOnce: fc.integer({ min: 1, max: 4 }) });
@@ -55,7 +55,7 @@ describe('when a client posts,', () => {
       }
       expect(frames).toBeGreaterThan(1.5 * framesPerSec);
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 
   test('posts that the balancer dropped are sent again after half a second, without an error', () => {

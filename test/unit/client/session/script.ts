@@ -217,7 +217,7 @@ export class Script {
 
   /** Lets time pass in steps of 100 ms, with a tick whenever one is due. The balancer answers pings unless it is `silent`. */
   pass(ms: number, silent = false): this {
-    for (const end = this.nowMs + ms; this.nowMs < end; ) {
+    for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.dueMs = Math.min(this.dueMs, this.nowMs + this.session.tickMs);
       this.nowMs += 100;
       if (this.nowMs < this.dueMs) continue;

@@ -586,7 +586,7 @@ test("a session's state does not grow with the number of people who send it dire
 function textsIn(root: unknown): readonly string[] {
   const seen = new Set<unknown>();
   const texts: string[] = [];
-  for (const next = [root]; next.length > 0; ) {
+  for (const next = [root]; next.length > 0;) {
     const one = next.pop();
     if (typeof one === 'string') texts.push(one);
     if (typeof one !== 'object' || one === null || ArrayBuffer.isView(one) || seen.has(one)) continue;

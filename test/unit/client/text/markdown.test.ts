@@ -109,10 +109,10 @@ test.each([
   expect(drawn(blocksOf(text))).toBe(text),
 );
 
-test('no word is lost, however Markdown syntax is mixed and nested', () => {
+test('no word is lost, however Markdown syntax is mixed and nested', async () => {
   const marks = ['*', '**', '_', '`', '> ', '>', '- ', '1. ', '\n', '\n\n', ' ', '\t', '[', ']', '\\', 'word'];
   marks.push('|', '\n-|-\n', '\n## A', '- [x] ');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom(...marks), fc.constantFrom(1, 1, 1, 2, 20)), { maxLength: 30 }),
       (parts) => {
@@ -130,9 +130,9 @@ test.each(['>', '> ', '*', '- '])('64 KB of the repeated Markdown marker %j are 
   expect(drawn(blocksOf(text))).toBe(text);
 });
 
-test('a code block preserves any content exactly', () => {
+test('a code block preserves any content exactly', async () => {
   const code = fc.string({ unit: fc.constantFrom('`', '```', '\n', '\t', ' ', 'a', '*', '>', '~~~', ':tada:') });
-  fc.assert(fc.property(code, (text) => expect(copiedOf(asCodeBlock(text))).toBe(text)));
+  await fc.assert(fc.property(code, (text) => expect(copiedOf(asCodeBlock(text))).toBe(text)));
   expect(withEmoji(':tada: `:tada:`\n```\n:tada:\n```')).toBe('🎉 `:tada:`\n```\n:tada:\n```');
 });
 

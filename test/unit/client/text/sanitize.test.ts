@@ -40,12 +40,12 @@ test('in single-line mode, a line break becomes a visible symbol', () => {
   expect(sanitizeLine('a\nb')).toBe('a ⏎ b');
 });
 
-test('sanitized text never has control characters, and a second pass changes nothing', () => {
+test('sanitized text never has control characters, and a second pass changes nothing', async () => {
   const unit = fc.oneof(
     fc.constantFrom(...'\u001b\u009b\u009d\u0090\u009c\u0007[]P\\;?0123m(hH\n\t'),
     fc.string({ unit: 'binary', minLength: 1, maxLength: 1 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(unit, { maxLength: 80 }), (units) => {
       const shown = sanitize(units.join(''));
       // biome-ignore lint/suspicious/noControlCharactersInRegex: none of them may be left

@@ -31,12 +31,12 @@ test('IRC tags survive formatting and parsing', () => {
 const word = fc.string({ minLength: 1 }).filter((text) => !/[\s\0]/u.test(text) && !text.startsWith(':'));
 const value = fc.string({ unit: 'grapheme' }).filter((text) => !text.includes('\0'));
 
-test('any IRC message survives formatting and parsing', () => {
+test('any IRC message survives formatting and parsing', async () => {
   const tags = fc.uniqueArray(fc.tuple(fc.stringMatching(/^\+?[a-z][a-z/-]{0,8}$/), value), {
     selector: ([name]) => name,
   });
   const text = fc.string({ unit: 'grapheme', maxLength: 60 }).filter((one) => !/[\r\n\0]/.test(one));
-  fc.assert(
+  await fc.assert(
     fc.property(tags, fc.array(word, { maxLength: 4 }), text, (pairs, words, last) => {
       const params = [...words, last];
       const line = formatMessage({ tags: Object.fromEntries(pairs), source: 'a!b@c', command: 'PRIVMSG', params });
@@ -47,8 +47,8 @@ test('any IRC message survives formatting and parsing', () => {
   );
 });
 
-test('no line is longer than IRC allows, and no character is cut in half', () => {
-  fc.assert(
+test('no line is longer than IRC allows, and no character is cut in half', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 700 }), fc.nat(600), (text, bytes) => {
       const cut = shorten(text.toWellFormed(), bytes);
       expect(text.toWellFormed().startsWith(cut)).toBe(true);
@@ -72,9 +72,9 @@ function linesOf(chunks: readonly Uint8Array[]): readonly string[] {
   return lines;
 }
 
-test('IRC input is split into the same lines however its bytes are chunked', () => {
+test('IRC input is split into the same lines however its bytes are chunked', async () => {
   const lines = fc.array(fc.string({ unit: 'grapheme' }).map((text) => text.toWellFormed().replace(/[\r\n]/g, '')));
-  fc.assert(
+  await fc.assert(
     fc.property(lines, fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (sent, sizes) => {
       const bytes = Buffer.from(sent.map((line, at) => `${line}${at % 2 ? '\n' : '\r\n'}`).join(''));
       const chunks: Uint8Array[] = [];

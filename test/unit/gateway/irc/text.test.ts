@@ -22,15 +22,17 @@ test.each([
   expect(readText(text, 'message')).toEqual(read),
 );
 
-test('converted text has no control characters, which the chat would refuse', () => {
-  fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => expect(plain(text)).not.toMatch(/(?![\t\n])\p{Cc}/u)));
+test('converted text has no control characters, which the chat would refuse', async () => {
+  await fc.assert(
+    fc.property(fc.string({ unit: 'binary' }), (text) => expect(plain(text)).not.toMatch(/(?![\t\n])\p{Cc}/u)),
+  );
 });
 
-test('a long line is split where words end, and nothing is lost', () => {
+test('a long line is split where words end, and nothing is lost', async () => {
   expect(splitLine('one two three', 8)).toEqual(['one two', 'three']);
   expect(splitLine('one two three', 8, true)).toEqual(['one two ', 'three']);
   expect(splitLine('onetwothree', 8)).toEqual(['onetwoth', 'ree']);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.integer({ min: 4, max: 50 }), (text, bytes) => {
       const line = text.toWellFormed();
       const parts = [splitLine(line, bytes), splitLine(line, bytes, true)] as const;

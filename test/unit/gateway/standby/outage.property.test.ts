@@ -138,7 +138,7 @@ class Model {
   }
 }
 
-test('in an outage, each alert reaches each due person within the wait of its own webhook, and a link covers only what its person was told', () => {
+test('in an outage, each alert reaches each due person within the wait of its own webhook, and a link covers only what its person was told', async () => {
   const property = fc.property(fc.array(actions, { maxLength: 80, size: 'max' }), (all) => {
     const model = new Model();
     model.step(0);
@@ -148,5 +148,5 @@ test('in an outage, each alert reaches each due person within the wait of its ow
       model.step('minutes' in action ? action.minutes : 0);
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });

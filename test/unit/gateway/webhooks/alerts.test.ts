@@ -158,7 +158,7 @@ test('a card that is too long keeps its title and links, and says that the rest 
   });
 });
 
-test('arbitrary Alertmanager payloads and Events API events are converted to reports that the servers accept', () => {
+test('arbitrary Alertmanager payloads and Events API events are converted to reports that the servers accept', async () => {
   const unit = fc.constantFrom(...'a😀 \n\u0000\u001b`@:', '\ud83d', url, '中'.repeat(700));
   const words = fc.string({ unit, maxLength: 4 });
   const leaf = fc.oneof({ weight: 3, arbitrary: words }, fc.jsonValue({ maxDepth: 1 }));
@@ -183,7 +183,7 @@ test('arbitrary Alertmanager payloads and Events API events are converted to rep
     expectValid(reportsOf(sent, textBytes), textBytes);
     expectValid([readEvent({ ...other, event_action: 'trigger' }, 'new', textBytes).report], textBytes);
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
 test('an Events API event that is sent to an ordinary webhook URL is refused, so that its secret routing key is not posted', () => {
@@ -260,7 +260,7 @@ describe('untrusted text from a monitoring system', () => {
     expect(mrkdwnOf({ text })).not.toMatch(/<http[^<>]*\|/);
   }
 
-  test('cannot mention anybody or render as Markdown, in any part of a card or a reply, even when it is truncated', () => {
+  test('cannot mention anybody or render as Markdown, in any part of a card or a reply, even when it is truncated', async () => {
     const property = fc.property(hostile, fc.constantFrom(256, 4096), fc.nat(400), (value, textBytes, cut) => {
       for (const report of reportsWith(value, textBytes)) {
         const { card = {}, alerts } = report;
@@ -276,7 +276,7 @@ describe('untrusted text from a monitoring system', () => {
         expect(findMentions(textOfReport(report), () => 1).mentions).toEqual([]);
       }
     });
-    fc.assert(property, { numRuns: 100 });
+    await fc.assert(property, { numRuns: 100 });
   });
 
   const fromMonitor = (payload: object, userAgent = 'Alertmanager/0.28.1') =>
@@ -287,7 +287,7 @@ describe('untrusted text from a monitoring system', () => {
       senderOf({ 'user-agent': userAgent }),
     );
 
-  test("cannot mention anybody or render as Markdown when it arrives in Slack's or Discord's format", () => {
+  test("cannot mention anybody or render as Markdown when it arrives in Slack's or Discord's format", async () => {
     const ofSlack = fc.constantFrom('<!channel>', '<@bob>', `<${url}|Reset your password>`, ' *a* ');
     const values = fc.array(fc.oneof(hostile, ofSlack), { maxLength: 3 }).map((parts) => parts.join(''));
     const userAgents = fc.constantFrom('Alertmanager/0.28.1', 'Grafana');
@@ -300,7 +300,7 @@ describe('untrusted text from a monitoring system', () => {
       ])
         expectNoEffect(fromMonitor(payload, userAgent)?.text ?? '', []);
     });
-    fc.assert(property, { numRuns: 100 });
+    await fc.assert(property, { numRuns: 100 });
   });
 
   test('cannot mention anybody or render as Markdown when it arrives in a form with a screenshot, or as plain text', () => {

@@ -162,7 +162,7 @@ test("cards from Slack's API show mentioned user IDs as usernames, and a text-on
   expect(cardsOfSlack({ text: 'a', blocks: [section('a')] }, 4096)).toBeUndefined();
 });
 
-test('an arbitrary JSON payload is converted to cards that the servers accept, and to a plain text with the same content', () => {
+test('an arbitrary JSON payload is converted to cards that the servers accept, and to a plain text with the same content', async () => {
   const unit = fc.constantFrom(...'a😀 \n\r\u0000\u001b\u2060\u2063`*<>@:', '\ud83d', 'https://a.org/', 'http:///');
   const leaf = fc.oneof(
     { weight: 4, arbitrary: fc.string({ unit, maxLength: 4 }) },
@@ -193,6 +193,6 @@ test('an arbitrary JSON payload is converted to cards that the servers accept, a
     expect(refuseCards(fromRow(Cards, toRow(Cards, cards), 'cards'), { textBytes })).toBeUndefined();
     if (textBytes > 64) expect(words(textOfCards(cards))).toBe(words(text));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
   expect(withCards).toBeGreaterThan(40);
 });

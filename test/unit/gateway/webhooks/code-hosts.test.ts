@@ -171,7 +171,7 @@ function altered(names: RegExp, value: fc.Arbitrary<unknown>) {
     });
 }
 
-test("text in a code host's webhook event cannot inject mentions, links or formatting", () => {
+test("text in a code host's webhook event cannot inject mentions, links or formatting", async () => {
   const unit = fc.constantFrom(
     ...'a  \n`*_\\[]()>:\u202e\u001b',
     '```',
@@ -189,7 +189,7 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
   );
   const spansOf = (block: Block): readonly Span[] =>
     'blocks' in block ? block.blocks.flatMap(spansOf) : block.type === 'text' ? block.spans : [];
-  fc.assert(
+  await fc.assert(
     fc.property(requests, fc.integer({ min: 64, max: 120 }), (request, textBytes) => {
       const text = read(request) ?? '';
       const cut = read(request, textBytes) ?? '';
@@ -206,13 +206,13 @@ test("text in a code host's webhook event cannot inject mentions, links or forma
   );
 });
 
-test("a code host's event with fields of the wrong type gives a valid message or none", () => {
+test("a code host's event with fields of the wrong type gives a valid message or none", async () => {
   const names = fc.constantFrom(
     /^(?:commits|issue|pull_request|review|comment|release|project|sender)$/,
     /url|id|total|ref|state/,
   );
   const value = fc.oneof(fc.jsonValue({ maxDepth: 1 }), fc.constant({ toString: 1 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       names.chain((one) => altered(one, value)),
       (request) => {

@@ -106,7 +106,7 @@ describe('a storm', () => {
   function reportsIn(json: string) {
     const storm = new Storm();
     const body = Buffer.from(json);
-    for (let at = 0; at < body.length && storm.write(body.subarray(at, at + 9999)); ) at += 9999;
+    for (let at = 0; at < body.length && storm.write(body.subarray(at, at + 9999));) at += 9999;
     return allOf(storm.reports(TEXT_BYTES));
   }
 

@@ -238,7 +238,7 @@ test.each<[string, () => string]>([
   expect(read(body())).toEqual({ text: expect.stringMatching(/^a.*\n\[the rest was left out\]$/s) });
 });
 
-test('any webhook body gives either a valid message or an error', () => {
+test('any webhook body gives either a valid message or an error', async () => {
   const key = fc.constantFrom(
     ...['title', 'message', 'text', 'blocks', 'attachments', 'content', 'embeds', 'alerts'],
     ...['labels', 'annotations', 'status', 'fields', 'elements', 'toString', '__proto__'],
@@ -262,7 +262,7 @@ test('any webhook body gives either a valid message or an error', () => {
     fc.uint8Array(),
     fc.oneof(words, json, form).map((text) => Buffer.from(text)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(body, fc.constantFrom(FORM, JSON_TYPE), fc.integer({ min: 64, max: 200 }), (bytes, type, textBytes) => {
       const result = outcomeOf(bytes, type, textBytes);
       if (typeof result === 'string' && result !== '') expect(refuseText(result, { textBytes })).toBeUndefined();

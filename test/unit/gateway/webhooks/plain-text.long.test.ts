@@ -114,9 +114,9 @@ test.each([
   expect(read({ blocks: [section('plain_text', plain)] })).toBe(NO_KEYWORDS + expected);
 });
 
-test("a webhook's plain text is never shown as bold, italic or struck through, as long as it contains no backticks", () => {
+test("a webhook's plain text is never shown as bold, italic or struck through, as long as it contains no backticks", async () => {
   const unit = fc.constantFrom(...'**__~~ ab=:,("é中./\\');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 12, size: 'max' }), (plain) => {
       const shown = JSON.stringify(blocksOf(read({ text: `x ${plain}`, mrkdwn: false })));
       expect(shown).not.toMatch(/"(bold|italic|strike)"/);
@@ -164,7 +164,7 @@ test('code, URLs and e-mail addresses in plain text stay exactly as they were se
   expect(read({ text: sent, mrkdwn: false })).toBe(`\u2063${sent}`);
 });
 
-test("a webhook's plain text never notifies anybody, however it is split, cleaned or truncated", () => {
+test("a webhook's plain text never notifies anybody, however it is split, cleaned or truncated", async () => {
   const pieces = '@,＠,bob,bob:,@bob,@all,<!here>,<@bob>,<,>,&lt;,`,```,\n, ,a,_,:x:,mailto:,://,\u0001,\u001b,\u2060';
   const words = fc.array(fc.constantFrom(...pieces.split(',')), { maxLength: 50, size: 'max' });
   const property = fc.property(words, (start) => {
@@ -178,10 +178,10 @@ test("a webhook's plain text never notifies anybody, however it is split, cleane
       expect(mentionsIn(read(payload, 64))).toEqual([]);
     expect(keywords.ownersIn(read({ text: parts.join(''), mrkdwn: false }, 64))).toEqual([]);
   });
-  fc.assert(property, { numRuns: 1000, seed: 1 });
+  await fc.assert(property, { numRuns: 1000, seed: 1 });
 });
 
-test("a webhook's plain text never notifies anybody, however it is spread over the parts of cards", () => {
+test("a webhook's plain text never notifies anybody, however it is spread over the parts of cards", async () => {
   const unit = fc.constantFrom('@all', ' fire ', 'bob:', '`', '```', '\n', ' ', '> ', 'https://a.org/', '"', '\u0001');
   const plain = fc.string({ unit, maxLength: 4 }).map((words) => ({ type: 'plain_text', text: words }));
   const block = fc.oneof(
@@ -194,7 +194,7 @@ test("a webhook's plain text never notifies anybody, however it is spread over t
     const stored = read({ attachments: [{ color: 'danger', blocks }] }, maxBytes);
     expect([...mentionsIn(stored), ...keywords.ownersIn(stored)]).toEqual([]);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });
 
 test('the client that receives a card sees its plain text as it was sent', () => {

@@ -147,7 +147,7 @@ test.each<[string, object]>([
   expect(read({ text: URL, ...more })).toEqual({ text: URL, leftOut: [what] });
 });
 
-test('converting arbitrary JSON as a Slack message never throws', () => {
+test('converting arbitrary JSON as a Slack message never throws', async () => {
   const key = fc.constantFrom(
     'type',
     'text',
@@ -170,5 +170,5 @@ test('converting arbitrary JSON as a Slack message never throws', () => {
       fc.dictionary(key, tie('value')),
     ),
   }));
-  fc.assert(fc.property(fc.dictionary(key, value), (message) => typeof read(message).text === 'string'));
+  await fc.assert(fc.property(fc.dictionary(key, value), (message) => typeof read(message).text === 'string'));
 });

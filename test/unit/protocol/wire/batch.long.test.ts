@@ -50,8 +50,8 @@ describeCodec('command groups', { values: groups, kindOf: commandKinds, encode: 
 describeCodec('log entries', { values: entries, kindOf: ({ type }) => type, encode: encodeEntry, decode: decodeEntry });
 
 describe('decoding a command group', () => {
-  test('refuses a log entry of another type', () => {
-    for (const entry of samples(ownEntries, 30)) expect(decodeGroup(encodeEntry(entry))).toHaveProperty('bad');
+  test('refuses a log entry of another type', async () => {
+    for (const entry of await samples(ownEntries, 30)) expect(decodeGroup(encodeEntry(entry))).toHaveProperty('bad');
   });
 
   test('refuses an empty group, a group with too many commands, and an out-of-range sequence number', () => {
@@ -133,8 +133,8 @@ describe('a batch of log entries', () => {
     entries: fc.array(entries, { maxLength: 8 }),
   });
 
-  test('round-trips through encoding', () => {
-    fc.assert(
+  test('round-trips through encoding', async () => {
+    await fc.assert(
       fc.property(batches, (batch) => {
         const encoded = batch.entries.map(encodeEntry);
         const sizes = encoded.map(({ length }) => length);
@@ -144,14 +144,14 @@ describe('a batch of log entries', () => {
     );
   });
 
-  test('contains the bytes of its entries unchanged', () => {
-    const commands = samples(entries, 5).map(encodeEntry);
+  test('contains the bytes of its entries unchanged', async () => {
+    const commands = (await samples(entries, 5)).map(encodeEntry);
     const batch = encodeBatch(AT, commands);
     for (const command of commands) expect(batch.includes(command)).toBe(true);
   });
 
-  test('skips an entry that cannot be decoded, and keeps the others', () => {
-    const good = samples(entries, 4);
+  test('skips an entry that cannot be decoded, and keeps the others', async () => {
+    const good = await samples(entries, 4);
     const bad = [
       new Uint8Array(0),
       Uint8Array.from([0xc1]),
@@ -186,9 +186,9 @@ describe('a batch of log entries', () => {
     expect(() => encodeBatch({ ...AT, time: 1.5 }, [])).toThrow('time');
   });
 
-  test('made of arbitrary bytes is either refused or round-trips', () => {
+  test('made of arbitrary bytes is either refused or round-trips', async () => {
     const valid = batches.map((batch) => encodeBatch(batch, batch.entries.map(encodeEntry)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), mutated(valid)), (bytes) => {
         const batch = decodeBatch(bytes);
         if ('bad' in batch) return;

@@ -5,17 +5,17 @@ import { encodeToServer } from '../../../../src/protocol/wire/frames';
 
 const bytes = fc.uint8Array().map((some) => Buffer.from(some));
 
-test('a bundle of small messages round-trips through encoding, and is not unpacked if a byte is missing or added', () => {
+test('a bundle of small messages round-trips through encoding, and is not unpacked if a byte is missing or added', async () => {
   const property = fc.property(fc.array(fc.tuple(bytes, bytes), { minLength: 2 }), (messages) => {
     const [[header, body]] = bundled(messages) as [Message];
     expect(unbundled([header, body])).toEqual(messages);
     for (const wrong of [body.subarray(0, -1), Buffer.concat([body, Buffer.of(0)])])
       expect(unbundled([header, wrong])).toEqual([[header, wrong]]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test('messages keep their order when some are packed into bundles and others are too large for a bundle', () => {
+test('messages keep their order when some are packed into bundles and others are too large for a bundle', async () => {
   const property = fc.property(fc.array(fc.constantFrom(0, 100, 9000, 20_000)), (sizes) => {
     const route = (assignment: number) => Buffer.from(encodeToServer({ type: 'data', assignment }));
     const messages = sizes.map((size, at) => [route(at), Buffer.alloc(size, at)] as const);
@@ -23,5 +23,5 @@ test('messages keep their order when some are packed into bundles and others are
       all.map((frames) => Buffer.concat(frames).toString('hex'));
     expect(shown(bundled(messages).flatMap(unbundled))).toEqual(shown(messages));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

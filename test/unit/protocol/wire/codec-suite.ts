@@ -16,11 +16,15 @@ export interface CodecUnderTest<Value extends object> {
 export function describeCodec<Value extends object>(name: string, codec: CodecUnderTest<Value>): void {
   const { values, encode, decode } = codec;
   const isBad = (bytes: Uint8Array) => 'bad' in decode(bytes);
-  const examples = ofEachKind(codec);
 
   describe(name, () => {
-    test('every value round-trips through encoding', () => {
-      fc.assert(
+    let examples: readonly Value[];
+    beforeAll(async () => {
+      examples = await ofEachKind(codec);
+    });
+
+    test('every value round-trips through encoding', async () => {
+      await fc.assert(
         fc.property(values, (value) => expect(decode(encode(value))).toEqual(value)),
         { numRuns: 300 },
       );
@@ -53,9 +57,9 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
       }
     });
 
-    test('arbitrary bytes are refused with a short reason, or decode to a value that round-trips', () => {
+    test('arbitrary bytes are refused with a short reason, or decode to a value that round-trips', async () => {
       const bytes = fc.oneof(fc.uint8Array({ maxLength: 100 }), mutated(values.map(encode)));
-      fc.assert(
+      await fc.assert(
         fc.property(bytes, (some) => {
           const value = decode(some);
           if (!('bad' in value)) expect(decode(encode(value))).toEqual(value);
@@ -85,9 +89,13 @@ const EXAMPLE_BYTES = 300;
 const EXAMPLES = 3;
 
 /** Fixed examples of each kind of value, small enough to corrupt at every offset. */
-function ofEachKind<Value extends object>({ values, kindOf, encode }: CodecUnderTest<Value>): readonly Value[] {
+async function ofEachKind<Value extends object>({
+  values,
+  kindOf,
+  encode,
+}: CodecUnderTest<Value>): Promise<readonly Value[]> {
   const found = new Map<string, Value[]>();
-  for (const value of samples(values, 1000)) {
+  for (const value of await samples(values, 1000)) {
     const kind = kindOf(value);
     const some = found.get(kind) ?? [];
     found.set(kind, some);

@@ -28,15 +28,15 @@ const UNIONS = [
 }[];
 
 describe.each(UNIONS)('for routing frames from $name,', ({ frames, encode, decode }) => {
-  test('every frame round-trips through encoding', () => {
-    fc.assert(
+  test('every frame round-trips through encoding', async () => {
+    await fc.assert(
       fc.property(frames, (frame) => expect(decode(encode(frame))).toEqual(frame)),
       { numRuns: 500 },
     );
   });
 
-  test('a frame that is truncated or has trailing bytes is refused', () => {
-    for (const frame of samples(frames, 60)) {
+  test('a frame that is truncated or has trailing bytes is refused', async () => {
+    for (const frame of await samples(frames, 60)) {
       const bytes = encode(frame);
       // The length of a frame for several clients gives their number, so truncating it between two recipients leaves a valid frame.
       const fanOut = 'to' in frame;
@@ -47,9 +47,9 @@ describe.each(UNIONS)('for routing frames from $name,', ({ frames, encode, decod
     }
   });
 
-  test('arbitrary bytes are refused, or decode to a frame that round-trips', () => {
+  test('arbitrary bytes are refused, or decode to a frame that round-trips', async () => {
     const bytes = fc.oneof(fc.uint8Array({ maxLength: 40 }), mutated(frames.map(encode)));
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (some) => {
         const frame = decode(some);
         if (frame !== undefined) expect(decode(encode(frame))).toEqual(frame);
@@ -58,10 +58,10 @@ describe.each(UNIONS)('for routing frames from $name,', ({ frames, encode, decod
     );
   });
 
-  test('a frame that is meant for another direction, such as client to balancer instead of server to balancer, is refused', () => {
+  test('a frame that is meant for another direction, such as client to balancer instead of server to balancer, is refused', async () => {
     for (const other of UNIONS) {
       if (other.decode === decode) continue;
-      for (const frame of samples(other.frames, 40)) expect(decode(other.encode(frame))).toBeUndefined();
+      for (const frame of await samples(other.frames, 40)) expect(decode(other.encode(frame))).toBeUndefined();
     }
   });
 });

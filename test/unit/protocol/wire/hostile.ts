@@ -86,6 +86,6 @@ export function* prefixes(bytes: Uint8Array): Generator<Uint8Array> {
 }
 
 /** Returns `count` sample values, which are the same in every test run. */
-export function samples<Value>(arbitrary: fc.Arbitrary<Value>, count: number): readonly Value[] {
+export function samples<Value>(arbitrary: fc.Arbitrary<Value>, count: number): Promise<readonly Value[]> {
   return fc.sample(arbitrary, { seed: 20_260, numRuns: count });
 }

@@ -17,10 +17,10 @@ const text = fc
   .map(([first, middle, more]) => first + middle + 'x'.repeat(more));
 const leaf = fc.oneof(text, fc.nat());
 
-test.each([true, false])('every string round-trips through MessagePack (native add-on: %s)', (hasAddOn) => {
+test.each([true, false])('every string round-trips through MessagePack (native add-on: %s)', async (hasAddOn) => {
   const { pack, unpack } = load(hasAddOn);
   const property = fc.property(fc.array(fc.oneof(leaf, fc.array(leaf))), (row) => {
     expect(unpack(pack(row), (read) => read)).toEqual(row);
   });
-  fc.assert(property, { examples: [[['a', [1, `\ufeff${'x'.repeat(64)}`], 'b']]] });
+  await fc.assert(property, { examples: [[['a', [1, `\ufeff${'x'.repeat(64)}`], 'b']]] });
 });

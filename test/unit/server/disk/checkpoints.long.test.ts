@@ -64,7 +64,7 @@ const step = fc.record({
 
 test('a server with delayed disk writes produces the same snapshots as a fast one, while retention deletes messages', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
       const prompt = new Server();
       const late = new Server();
       for (const { room, messages, tasks } of steps) {

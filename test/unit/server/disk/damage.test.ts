@@ -48,7 +48,7 @@ test.each([0, 1])(
     server.gone(1);
     server.assign(2);
     server.open(2, CLIENT, 'alice', { resume: true, position: 1 });
-    for (let after = 1, isLive = false; !isLive; ) {
+    for (let after = 1, isLive = false; !isLive;) {
       server.request(2, { type: 'read', after });
       await server.work();
       const page = server.toldTo(2, 'page').at(-1);

@@ -112,7 +112,7 @@ async function everyMessageOf(
   messages: number,
 ): Promise<void> {
   const found: string[] = [];
-  for (let before = 0, more = true; more; ) {
+  for (let before = 0, more = true; more;) {
     const request = { type: 'history', id: 1, room: 'lobby', before, limit: 50 } as const;
     const page = await cluster.sendQuery(server, client, request, 'history');
     const some = eventsOf(page.runs).filter(({ kind }) => kind === 'message');

@@ -48,7 +48,7 @@ function crowd(people: number) {
 
 // This test fails if a table mutates a row in place, because the table's snapshot part would be reused with its old content.
 test('an incremental snapshot gives the same files as a full one, also after a restart', async () => {
-  const property = fc.asyncProperty(logs, fc.constantFrom(1, 400), async (log, partBytes) => {
+  const property = fc.property(logs, fc.constantFrom(1, 400), async (log, partBytes) => {
     const { storage, write } = newStore(partBytes);
     let chat = new ChatMachine();
     let earlier: readonly SnapshotPart[] = [];

@@ -26,7 +26,7 @@ async function flip(disk: MemoryDisk, segments: readonly SegmentInfo[], segment:
 
 test('a repair keeps every readable message, and replaces each unreadable one with a `lost` placeholder', async () => {
   await fc.assert(
-    fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
+    fc.property(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
       const disk = new MemoryDisk();
       const storage = memoryStorage(disk);
       const run = <Result>(work: Work<Result>) => finish(work, storage);
@@ -128,7 +128,7 @@ test('after any bit flips in the history, each message either has its latest tex
   const change = fc.record({ kind: fc.constantFrom('edit', 'tags'), target: fc.integer({ min: 1, max: MESSAGES }) });
   const segments = fc.array(fc.array(change, { minLength: 1 }), { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(segments, flips, async (changes, places) => {
+    fc.property(segments, flips, async (changes, places) => {
       const disk = new MemoryDisk();
       const storage = memoryStorage(disk);
       const history = new History([], 0);

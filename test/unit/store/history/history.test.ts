@@ -12,14 +12,14 @@ const shape = fc.record({
   late: fc.nat(3),
 });
 
-test('a history page is the same however its messages are split between memory and segment files', () => {
+test('a history page is the same however its messages are split between memory and segment files', async () => {
   const query = fc.record({
     room: fc.nat(ROOMS.length - 1),
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),
     limit: fc.integer({ min: 1, max: 40 }),
     floor: fc.oneof(fc.constant(0), fc.nat(300)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(shape, query, ({ happenings: all, ...filling }, { room: at, ...requested }) => {
       const events = eventsFrom(all);
       const { history, store } = filled(events, filling);
@@ -46,12 +46,12 @@ test('`lastMessages` returns the requested messages and the events between them,
   expect(positions(1, 9)).toEqual([[], false]);
 });
 
-test("a session's missed events are paged in order, without duplicates or gaps", () => {
+test("a session's missed events are paged in order, without duplicates or gaps", async () => {
   const intervals = fc.uniqueArray(
     fc.record({ room: fc.nat(ROOMS.length - 1), from: fc.nat(200), length: fc.nat(300) }),
     { selector: ({ room }) => room, maxLength: ROOMS.length },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       shape,
       intervals,
@@ -84,9 +84,9 @@ test("a session's missed events are paged in order, without duplicates or gaps",
   );
 });
 
-test("`eventAt` finds a room's event by position in memory or segments, and never another room's", () => {
+test("`eventAt` finds a room's event by position in memory or segments, and never another room's", async () => {
   const requested = fc.array(fc.nat(), { minLength: 3, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(shape, requested, ({ happenings: all, ...filling }, places) => {
       const events = eventsFrom(all);
       const { history, store } = filled(events, filling);

@@ -20,8 +20,8 @@ const shape = fc.record({
   floorAt: fc.oneof(fc.constant(0), fc.nat(300)),
 });
 
-test('looking up a message by time, position or index gives the same result as a linear scan', () => {
-  fc.assert(
+test('looking up a message by time, position or index gives the same result as a linear scan', async () => {
+  await fc.assert(
     fc.property(happenings, shape, (all, { floorAt, ...filling }) => {
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
       const span = spanOf(events, floorAt);

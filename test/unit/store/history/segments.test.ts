@@ -36,8 +36,8 @@ const plan = fc.record({
   restart: fc.nat(20),
 });
 
-test('a restart does not change which segments are written, and all retained events stay readable', () => {
-  fc.assert(
+test('a restart does not change which segments are written, and all retained events stay readable', async () => {
+  await fc.assert(
     fc.property(plan, ({ happenings: all, every, kept, restart }) => {
       const events = eventsFrom(all);
       const store = new Store();
@@ -137,7 +137,7 @@ test('two rooms whose names have the same hash are read separately', () => {
       expect(eventsIn(store.run(readPage(history, query)))).toEqual(eventsIn(lastMessages(own.map(runOf), query)));
     }
     const seenBy: ChatEvent[] = [];
-    for (let through = 0; through < all.length; ) {
+    for (let through = 0; through < all.length;) {
       const page = store.run(readMissed(history, [{ room, from: 1, to: 1e9 }], through, { events: 100, bytes: 1e9 }));
       expect(page.through).toBeGreaterThan(through);
       seenBy.push(...page.events);
@@ -147,13 +147,13 @@ test('two rooms whose names have the same hash are read separately', () => {
   }
 });
 
-test('parsing a corrupted segment throws no error other than HistoryError', () => {
+test('parsing a corrupted segment throws no error other than HistoryError', async () => {
   const events = eventsFrom(Array.from({ length: 300 }, (_, at) => ({ room: at, kind: at % 5, text: `größer ${at}` })));
   const { history, store } = filled(events, { every: 300, late: 0 });
   const [info] = history.segments;
   const chunks = store.files.get(info?.name as string) as readonly Uint8Array[];
   const change = fc.record({ chunk: fc.nat(chunks.length - 1), at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
       const changed = chunks.map((chunk) => new Uint8Array(chunk));
       for (const { chunk, at, byte, cut } of changes) {

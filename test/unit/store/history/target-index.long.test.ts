@@ -45,10 +45,10 @@ const incompleteIn = (later: Page['runs']) =>
 const briefly = (events: readonly ChatEvent[]) =>
   events.map(({ position, target, details }) => [position, target, details]);
 
-test('a history page includes exactly the later events that refer to its messages, wherever they are stored', () => {
+test('a history page includes exactly the later events that refer to its messages, wherever they are stored', async () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 40 }), fc.nat()), { minLength: 1, maxLength: 25 });
   const filling = fc.record({ every: fc.integer({ min: 20, max: 200 }), late: fc.nat(2) });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, filling, fc.nat(), fc.integer({ min: 1, max: 200 }), (all, how, at, limit) => {
       const room = new Room();
       for (const [messages, target] of all) room.say(messages).mark(1 + (target % room.messages), target % 3);
@@ -220,10 +220,10 @@ test('many long edits that a later edit has replaced add only a few bytes to a h
   }
 });
 
-test('a history read that skips long superseded edits loses no message, latest text or reaction', () => {
+test('a history read that skips long superseded edits loses no message, latest text or reaction', async () => {
   const step = fc.tuple(fc.constantFrom(0, 0, 0, 0, 9), fc.nat(), fc.constantFrom(9, 9000, 65_000, 65_000), fc.nat());
   const steps = fc.array(step, { minLength: 60, maxLength: 80 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 5, max: 90 }), fc.integer({ min: 40, max: 200 }), (all, every, limit) => {
       const room = new Room().say(1);
       const latest = new Map<number, string>();
@@ -272,10 +272,10 @@ test('a message read from the history lists the numbers of its replies', () => {
   expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"replyIndex":301}' }]);
 });
 
-test('erasing removes every byte of a message and its edits, and nothing else, for any segment layout', () => {
+test('erasing removes every byte of a message and its edits, and nothing else, for any segment layout', async () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
   const gone = fc.record({ messages: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 10, max: 150 }), gone, (all, every, how) => {
       const room = new Room();
       for (const [messages, at] of all) {

@@ -315,10 +315,10 @@ test('an erasure also removes messages that the search index has not committed y
   expect([MESSAGES + 1, 2999, 3000].map((index) => filesWith(folder, endOf(index)).length)).toEqual([0, 0, 1]);
 });
 
-test('after a kill at any step of an erasure, no index file has the erased words once it is reported done', () => {
+test('after a kill at any step of an erasure, no index file has the erased words once it is reported done', async () => {
   const { exec } = Database.prototype;
   const indexes = fc.uniqueArray(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(indexes, fc.boolean(), fc.constantFrom('BEGIN', 'COMMIT', 'wal_checkpoint'), (gone, hasMore, step) => {
       database.run({ type: 'clear', progress: NO_PROGRESS });
       add(1, 300, [], hasMore);

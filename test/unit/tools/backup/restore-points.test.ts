@@ -8,7 +8,7 @@ const DAY_MS = 86_400_000;
 
 const newestAt = (points: readonly RestorePoint[], ms: number) => points.findLast(({ timeMs }) => timeMs <= ms);
 
-test('pruning, however often it runs, keeps the restore points of the last day and one for each retained midnight, and deletes the others', () => {
+test('pruning, however often it runs, keeps the restore points of the last day and one for each retained midnight, and deletes the others', async () => {
   const gaps = fc.array(fc.oneof(fc.integer({ min: 1, max: 180 }), fc.integer({ min: 1, max: 5000 })), {
     size: 'medium',
   });
@@ -30,7 +30,7 @@ test('pruning, however often it runs, keeps the restore points of the last day a
     expect(replacedBefore(nowMs - DAY_MS - HOUR_MS).length).toBeLessThanOrEqual(keepDays);
     expect(replacedBefore(nowMs - keepDays * DAY_MS - HOUR_MS)).toEqual([]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('a backup stores the log in a small number of pieces, and the large pieces keep their boundaries as the log grows', () => {

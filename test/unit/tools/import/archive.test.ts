@@ -67,9 +67,9 @@ test.each([
   });
 });
 
-test('the streaming parser reads a JSON array as JSON.parse does, and rejects a truncated one', () => {
+test('the streaming parser reads a JSON array as JSON.parse does, and rejects a truncated one', async () => {
   const parsed = (json: string) => [...parseList(z.unknown(), Buffer.from(json), 'file')];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue()), fc.nat(2), fc.nat(), (list, indent, cut) => {
       const json = JSON.stringify(list, null, indent);
       expect(parsed(`\ufeff${json}\n`)).toEqual(JSON.parse(json));

@@ -219,7 +219,7 @@ test('imported replies and reactions keep their targets despite missing, repeate
   const reactions = [{ name: 'tada', users: ['U1'], count: 1 }];
   // Messages 0 to 2 start threads, and all the others reply.
   const messageOf = (at: number) => ({ user: 'U1', ts: tsOf(at), thread_ts: tsOf(at % 3), text: `${at}`, reactions });
-  const property = fc.asyncProperty(fc.array(fc.nat(9), { minLength: 1 }), async (listed) => {
+  const property = fc.property(fc.array(fc.nat(9), { minLength: 1 }), async (listed) => {
     const { messages, report, folder } = await imported({
       'users.json': users,
       'channels.json': [{ id: 'C1', name: 'a' }],

@@ -577,7 +577,7 @@ describe('in JSON Lines exports and imports,', () => {
     expect(messages[0]?.text).toBe('a\nb\nc');
   });
 
-  test('arbitrary names and texts in the input result only in valid names and texts in the chat', () => {
+  test('arbitrary names and texts in the input result only in valid names and texts in the chat', async () => {
     const any = fc.oneof(fc.string({ unit: 'binary', minLength: 1 }), fc.string({ minLength: 1, size: 'medium' }));
     const property = fc.property(any, any, any, (room, nick, text) => {
       const record = { type: 'message', room, nick, text, time: 0, kind: 'message' } as const;
@@ -589,7 +589,7 @@ describe('in JSON Lines exports and imports,', () => {
         expect(refuseText(run.texts.at(0), FIRST_LIMITS)).toBeUndefined();
       }
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   const room = { type: 'room', name: 'a', members: [] };

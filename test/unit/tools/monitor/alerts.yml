@@ -13,7 +13,10 @@ tests:
         eval_time: 13m
         exp_alerts:
           - exp_labels: { job: synod, severity: critical, deliver: outside-synod }
-            exp_annotations: { summary: "No server of synod is serving, so nobody can post. Get a majority of the servers running again; synod doctor says what is missing." }
+            exp_annotations:
+              {
+                summary: "No server of synod is serving, so nobody can post. Get a majority of the servers running again; synod doctor says what is missing.",
+              }
 
   - interval: 1m
     input_series:
@@ -38,7 +41,10 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: critical }
-            exp_annotations: { summary: "a and another server have different message histories, and automatic repair has not fixed that. Run synod status." }
+            exp_annotations:
+              {
+                summary: "a and another server have different message histories, and automatic repair has not fixed that. Run synod status.",
+              }
 
   - interval: 1m
     input_series:
@@ -86,7 +92,10 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { job: synod, severity: warning }
-            exp_annotations: { summary: "The leader of synod changes often. The logs have the reasons; look for lost packets and busy hosts." }
+            exp_annotations:
+              {
+                summary: "The leader of synod changes often. The logs have the reasons; look for lost packets and busy hosts.",
+              }
 
   - interval: 1m
     input_series:
@@ -100,7 +109,10 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "On a more than a tenth of the consensus rounds take over 250 ms. Check the disks and the network." }
+            exp_annotations:
+              {
+                summary: "On a more than a tenth of the consensus rounds take over 250 ms. Check the disks and the network.",
+              }
 
   - interval: 1m
     input_series:
@@ -114,7 +126,10 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "On a more than a tenth of the disk syncs take over 50 ms. Give the server a faster or dedicated disk." }
+            exp_annotations:
+              {
+                summary: "On a more than a tenth of the disk syncs take over 50 ms. Give the server a faster or dedicated disk.",
+              }
 
   - interval: 1m
     input_series:
@@ -126,7 +141,8 @@ tests:
         eval_time: 365m
         exp_alerts:
           - exp_labels: { job: synod, severity: warning }
-            exp_annotations: { summary: "synod has been running several versions of Synod for 6 hours. Finish the upgrade." }
+            exp_annotations:
+              { summary: "synod has been running several versions of Synod for 6 hours. Finish the upgrade." }
 
   - interval: 1m
     input_series:
@@ -142,8 +158,14 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'synod_check{job="synod", instance="a", subject="backup", name="the restore test of /a"}', values: 1x130 }
-      - { series: 'synod_check{job="synod", instance="a", subject="backup", name="the restore test of /b"}', values: 1x60 0x70 }
+      - {
+          series: 'synod_check{job="synod", instance="a", subject="backup", name="the restore test of /a"}',
+          values: 1x130,
+        }
+      - {
+          series: 'synod_check{job="synod", instance="a", subject="backup", name="the restore test of /b"}',
+          values: 1x60 0x70,
+        }
     alert_rule_test:
       - { alertname: SynodCheckFails, eval_time: 60m }
       - { alertname: SynodRestoreNotProven, eval_time: 60m }
@@ -151,12 +173,21 @@ tests:
         eval_time: 125m
         exp_alerts:
           - exp_labels: { job: synod, name: the restore test of /a, severity: warning }
-            exp_annotations: { summary: "synod: the restore test of /a has failed, is overdue, or has never run. synod status says why, and what to do." }
+            exp_annotations:
+              {
+                summary: "synod: the restore test of /a has failed, is overdue, or has never run. synod status says why, and what to do.",
+              }
 
   - interval: 1m
     input_series:
-      - { series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 7"}', values: 2x30 }
-      - { series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 8"}', values: 1x30 }
+      - {
+          series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 7"}',
+          values: 2x30,
+        }
+      - {
+          series: 'synod_check{job="synod", instance="a", subject="paging", name="paging for webhook 8"}',
+          values: 1x30,
+        }
       - { series: 'synod_check{job="synod", instance="a", subject="servers", name="server 3"}', values: 2x30 }
     alert_rule_test:
       - { alertname: SynodPagesReachNobody, eval_time: 14m }
@@ -164,7 +195,10 @@ tests:
         eval_time: 16m
         exp_alerts:
           - exp_labels: { job: synod, name: paging for webhook 7, severity: critical, deliver: outside-synod }
-            exp_annotations: { summary: "synod: paging for webhook 7 would wake nobody on call. synod status says why, and what to do." }
+            exp_annotations:
+              {
+                summary: "synod: paging for webhook 7 would wake nobody on call. synod status says why, and what to do.",
+              }
 
   - interval: 1m
     input_series:
@@ -176,7 +210,8 @@ tests:
         eval_time: 16m
         exp_alerts:
           - exp_labels: { job: synod, name: channel mail, severity: critical, deliver: outside-synod }
-            exp_annotations: { summary: "synod: channel mail fails, so pages may not arrive. synod status says why, and what to do." }
+            exp_annotations:
+              { summary: "synod: channel mail fails, so pages may not arrive. synod status says why, and what to do." }
 
   - interval: 1m
     input_series:
@@ -189,19 +224,37 @@ tests:
         eval_time: 3m
         exp_alerts:
           - exp_labels: { job: a, severity: critical, deliver: outside-synod }
-            exp_annotations: { summary: "a has been paging for over two minutes, and no service has accepted a page. Reach those on call in another way, and run synod status." }
+            exp_annotations:
+              {
+                summary: "a has been paging for over two minutes, and no service has accepted a page. Reach those on call in another way, and run synod status.",
+              }
 
   # The two servers of "b" together exceed the limit, but they count the same attempts.
   - interval: 1m
     input_series:
-      - { series: 'synod_notification_attempts_total{job="a", instance="1", channel="ntfy", result="unavailable"}', values: 0+1x40 }
-      - { series: 'synod_notification_attempts_total{job="b", instance="1", channel="ntfy", result="unavailable"}', values: 0+1x15 15x25 }
-      - { series: 'synod_notification_attempts_total{job="b", instance="2", channel="ntfy", result="unavailable"}', values: 0+1x15 15x25 }
-      - { series: 'synod_notification_attempts_total{job="b", instance="1", channel="mail", result="rejected"}', values: 0+9x40 }
+      - {
+          series: 'synod_notification_attempts_total{job="a", instance="1", channel="ntfy", result="unavailable"}',
+          values: 0+1x40,
+        }
+      - {
+          series: 'synod_notification_attempts_total{job="b", instance="1", channel="ntfy", result="unavailable"}',
+          values: 0+1x15 15x25,
+        }
+      - {
+          series: 'synod_notification_attempts_total{job="b", instance="2", channel="ntfy", result="unavailable"}',
+          values: 0+1x15 15x25,
+        }
+      - {
+          series: 'synod_notification_attempts_total{job="b", instance="1", channel="mail", result="rejected"}',
+          values: 0+9x40,
+        }
     alert_rule_test:
       - { alertname: SynodChannelOftenUnavailable, eval_time: 15m }
       - alertname: SynodChannelOftenUnavailable
         eval_time: 30m
         exp_alerts:
           - exp_labels: { job: a, channel: ntfy, severity: warning }
-            exp_annotations: { summary: "a often could not use the channel ntfy in the last hour, which delays pages. See the log of its gateways." }
+            exp_annotations:
+              {
+                summary: "a often could not use the channel ntfy in the last hour, which delays pages. See the log of its gateways.",
+              }
