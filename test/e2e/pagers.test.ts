@@ -166,7 +166,11 @@ test("Pushover and the webhook page while ntfy hangs, and an acknowledgement end
       .map(({ body, headers }) => new Webhook(WEBHOOK_SECRET).verify(body, headers as Record<string, string>))
       .map((payload) => payload as { type: string; page: { id: string; title?: string }; acknowledgeUrl?: string })
       .filter((payload) => payload.type === type);
-  const published = () => ntfy.requests.filter(({ method }) => method === 'POST').map(({ body }) => JSON.parse(body));
+  // The doctor posts with an invalid priority, for which ntfy publishes nothing (pager-programs.test.ts).
+  const published = () =>
+    ntfy.requests
+      .filter(({ method, url }) => method === 'POST' && !url.endsWith('?priority=none'))
+      .map(({ body }) => JSON.parse(body));
 
   const { stdout } = await synod(['doctor', '--config', cluster.config]);
   expect(stdout.match(/the service of pagers\.\w+ answers this host/g)).toHaveLength(3);
