@@ -49,12 +49,12 @@ const PLUGIN_CLASSES = /^_defineProperty\(MarkdownIt, .*$/gm;
 /** Matches the body of the class field emulation in markdown-it's compiled code. A plain assignment can replace it. */
 const FIELD_DEFINITION = /(?<=^function _defineProperty\(e, r, t\) \{)[\s\S]*?(?=^\})/m;
 /** Matches markdown-it's HTML renderer, which is unused because the web app draws the parsed tokens itself. */
-const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
+const RENDERER = /^var default_rules = .*?^var Renderer = class \{.*?^\};/ms;
 /**
  * Matches markdown-it's regular expressions for HTML. esbuild keeps them, as it cannot tell that they have no side
  * effects.
  */
-const HTML_PATTERNS = /\/\/#region src\/(common\/html_(blocks|re)|rules_block\/html_block)\.ts.*?\/\/#endregion/gs;
+const HTML_PATTERNS = /^var html_blocks_default = .*?(?=^function html_block\()/ms;
 /**
  * Matches msgpackr's decoders for extension types, such as dates. They never run, as `scan` rejects these types first.
  */
@@ -71,6 +71,12 @@ const UNUSED_ENCODERS =
  */
 const UNUSED_READERS =
   /(?<=^(?:function (?:createStructureReader|readMap|readExt|readKey)|const recordDefinition = )\(.*\{\n)[\s\S]*?(?=^\})|^\t(?:unpackMultiple|_mergeStructures)\(.*\n[\s\S]*?^\t\}/gm;
+/**
+ * Matches msgpackr's code for a decode that begins inside another, which only an extension can cause, and for the details of
+ * its errors, which Synod does not read.
+ */
+const NESTED_DECODES_AND_ERROR_DETAILS =
+  /(?<=^\tunpack\(source, options\) \{\n)\t\tif \(src\) \{\n[\s\S]*?^\t\t\}|(?<=let jsonView;\n)[\s\S]*?^\t\t\t\}$|^\t\tclassifyIncomplete\(error\);/gm;
 /**
  * Matches msgpackr's functions that write an object as a record, which the option `useRecords: false` turns off, and the one
  * that lets a getter or an extension pack a value in the middle of another. A frame consists of plain arrays.
@@ -94,7 +100,10 @@ const withoutUnused = {
         .replace(HTML_PATTERNS, ''),
     }));
     build.onLoad({ filter: /msgpackr\/unpack\.js$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8').replace(EXTENSION_DECODERS, '').replace(UNUSED_READERS, ''),
+      contents: readFileSync(file, 'utf8')
+        .replace(EXTENSION_DECODERS, '')
+        .replace(UNUSED_READERS, '')
+        .replace(NESTED_DECODES_AND_ERROR_DETAILS, ''),
     }));
     build.onLoad({ filter: /msgpackr\/pack\.js$/ }, ({ path: file }) => ({
       contents: readFileSync(file, 'utf8').replace(UNUSED_ENCODERS, '').replace(RECORD_WRITERS, ' undefined;'),
