@@ -185,7 +185,7 @@ async function goOnCall(chat: TeamChat, ann: Api, bob: Api, carol: Api): Promise
 }
 
 async function addPager(person: Api, ntfy: Receiver): Promise<void> {
-  const isOffered = async () => JSON.stringify(await person.get('notification-channels')).includes('ntfy');
+  const isOffered = async () => JSON.stringify(await person.get('pagers')).includes('ntfy');
   await until('the gateway offers ntfy', isOffered);
   await person.post('set-pager', { service: 'ntfy', address: 'pages-of-carol' });
   const testPage = () => ntfy.requests.find(({ body }) => body.includes('pages-of-carol'));
