@@ -662,6 +662,8 @@ function chatOptions(command: Command): Command {
 function formatUsageError(text: string): string {
   const message = text
     .replace(/^error: /, '')
+    // Commander lists excess arguments. A misplaced token must not end up in a log.
+    .replace(/(but got \d+): .*/s, '$1')
     .trim()
     .replace(/[.\s]*\n\s*/g, ' ')
     .replace(/\.$/, '');

@@ -28,6 +28,11 @@ function shell(command: string): Promise<{ status: number; stderr: string }> {
   });
 }
 
+test('the error for an excess argument does not repeat it, because it may be a secret', async () => {
+  const { status, stderr } = await synod(['status', 'a-secret']);
+  expect([status, stderr]).toEqual([2, expect.stringMatching(/too many arguments.* but got 1; see --help\n$/)]);
+});
+
 test('an unknown command and an unknown flag are usage errors', async () => {
   const unknown = await synod(['parley']);
   expect(unknown.status).toBe(2);
