@@ -346,7 +346,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   '@aws-sdk/client-s3': ['tools/backup/bucket.ts', 'tools/backup/bucket-listing.ts'],
   'age-encryption': ['tools/backup/bucket.ts'],
   'neo-blessed': ['terminal/'],
-  'string-width': ['terminal/'],
+  'get-east-asian-width': ['terminal/'],
   'markdown-it': ['client/text/markdown.ts'],
   preact: ['web/'],
   'highlight.js/': ['client/text/syntax.ts'],

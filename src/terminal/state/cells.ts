@@ -1,5 +1,5 @@
 /** Text in terminal cells: splits it into graphemes, measures its width, and truncates or wraps it. */
-import stringWidth from 'string-width';
+import { eastAsianWidth } from 'get-east-asian-width';
 import { LINK_END, LINK_START } from '../../client/text/links';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import { composed } from '../../lib/unicode';
@@ -14,8 +14,6 @@ const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
 /** Matches an Arabic or Persian letter followed by a zero-width non-joiner, which is kept because spelling needs it. */
 const UNJOINED = /^(?=\p{L})\p{sc=Arabic}.*\u200c$/u;
-/** Matches wide scripts that `stringWidth` does not know, such as Tangut and old kana. */
-const WIDE_SCRIPT = /^[\u{16fe0}-\u{18dff}\u{1aff0}-\u{1b2ff}]/u;
 /** Matches symbols such as trigrams, which are wide in glibc or since Unicode 16, and narrow elsewhere. They count as wide. */
 export const DISPUTED_WIDTH = /^[\u2630-\u2637\u268a-\u268f\u3248-\u324f\u4dc0-\u4dff\u{1d300}-\u{1d376}]/u;
 
@@ -101,17 +99,17 @@ function isListedEmoji(grapheme: string): boolean {
 export function cellsOfCharacter(character: string): number {
   const code = character.codePointAt(0) ?? 0;
   if (code < 0x300) return code < 0x20 || (code >= 0x7f && code < 0xa0) ? 0 : 1;
-  // Fast path for box-drawing characters, which occur in most rows, because `stringWidth` is slow.
+  // Fast path for box-drawing characters, which occur in most rows.
   if (code >= 0x2500 && code < 0x2580) return 1;
   // Count one cell for half of a flag, and one for the emoji variation selector, as some terminals widen its symbol.
   if (/^(?:\p{RI}|\ufe0f)/u.test(character)) return 1;
   // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
   if (/^\p{Emoji_Presentation}/u.test(character)) return 2;
-  if (WIDE_SCRIPT.test(character) || DISPUTED_WIDTH.test(character)) return 2;
+  if (DISPUTED_WIDTH.test(character)) return 2;
   const isEastAsian = (code >= 0x3000 && code < 0x3400) || (code >= 0x1f200 && code < 0x1f300);
   if (/^\p{Extended_Pictographic}/u.test(character) && !isEastAsian) return 1;
-  return stringWidth(character);
+  return eastAsianWidth(code);
 }
 
 /** How many cells a text takes, after `normalizeWidth`. */
