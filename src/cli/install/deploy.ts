@@ -220,7 +220,7 @@ function stagePackage(shell: Shell, files: readonly string[], { upgrade }: Deplo
   shell.send(ROOT, files, NEXT_PACKAGE);
   const load = `cd ${NEXT_PACKAGE}; ${NODE} -r zeromq -r fs-native-extensions -e 0`;
   if (shell.attempt(`${load} || { rm -r ${NEXT_PACKAGE}; exit 1; }`).status !== 0)
-    throw shell.failure('cannot load the native libraries; use a host with x64 or arm64, and glibc 2.25 or later');
+    throw shell.failure('cannot load the native libraries; use a host with x64 or arm64, and glibc 2.28 or later');
 }
 
 /**

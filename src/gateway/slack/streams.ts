@@ -18,7 +18,7 @@ const MAX_CONFLICTS = 8;
 
 /** A chunk may end in half a surrogate pair. Until the next chunk, that half is stored as an invisible character from U+E0400 on. */
 const HALF_PAIR = /[\ud800-\udbff]$/;
-/** With the flag `u` in place of `v`, Node 26 does not find a character above U+FFFF at the end of a longer text. */
+/** With the flag `u` in place of `v`, Node 26 does not find a character above U+FFFF at the end of a text. */
 const WAITING_HALF = /[\u{e0400}-\u{e07ff}]$/v;
 const WAITING_OFFSET = 0xe0400 - 0xd800;
 const shiftedBy = (offset: number) => (one: string) => String.fromCodePoint((one.codePointAt(0) ?? 0) + offset);
