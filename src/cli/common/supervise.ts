@@ -86,7 +86,11 @@ export async function watchOver(children: Pick<Supervised, 'start' | 'stop' | 'r
   const stopListening = onServiceSignal(onEnd, () => signalledAtMs ?? children.reload());
   exitWithParent();
   setImmediate(() => signalledAtMs ?? children.start());
-  return children.ended.finally(stopListening);
+  return children.ended.finally(() => {
+    // Foreman's copy of a Ctrl-C can arrive after the children have ended. Without a listener, it would kill this process.
+    if (signalledAtMs === undefined) stopListening();
+    else setTimeout(stopListening, SAME_SIGNAL_MS).unref();
+  });
 }
 
 /** A child that is started again when it crashes. */

@@ -226,6 +226,13 @@ describe('the process supervisor', () => {
     expect(output).toContain(report);
   });
 
+  it("exits with the child's status if the same Ctrl-C arrives again after the child has ended", async () => {
+    const supervisor = supervised([], { LATE_SIGNAL: 'SIGINT' });
+    await supervisor.saying('ready');
+    supervisor.process.kill('SIGINT');
+    expect(await supervisor.ended).toBe(3);
+  });
+
   it('ends without starting a child if foreman has already ended', async () => {
     const wait = `(echo '{"event":"waiting","pid":'$$'}'; sleep 0.3; exec "$@") & wait`;
     const foreman = new Running('/bin/sh', ['-c', wait, 'sh', ...SUPERVISE, 'serve'], { PS: 'server1.1' });

@@ -4,4 +4,7 @@ require('../typescript');
 const { supervise } = require('../../../../src/cli/common/supervise');
 
 process.stdout.write(`${JSON.stringify({ event: 'supervising', pid: process.pid })}\n`);
-supervise(['the', 'child'], process.argv.slice(2)).then((status) => process.exit(status));
+supervise(['the', 'child'], process.argv.slice(2)).then((status) => {
+  if (process.env.LATE_SIGNAL) process.kill(process.pid, process.env.LATE_SIGNAL);
+  process.exit(status);
+});
