@@ -107,8 +107,6 @@ export function cellsOfCharacter(character: string): number {
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
   if (/^\p{Emoji_Presentation}/u.test(character)) return 2;
   if (DISPUTED_WIDTH.test(character)) return 2;
-  const isEastAsian = (code >= 0x3000 && code < 0x3400) || (code >= 0x1f200 && code < 0x1f300);
-  if (/^\p{Extended_Pictographic}/u.test(character) && !isEastAsian) return 1;
   return eastAsianWidth(code);
 }
 
