@@ -27,7 +27,8 @@ export class Team {
   readonly answers = new Map<string, Answer>();
   /** The IDs of the notifications that Synod has taken off the phones, so that nobody can press their buttons. */
   private readonly cleared = new Set<string>();
-  private readonly confirmed = new Set<string>();
+  /** The code in each person's test page, with which they confirm their pager. */
+  private readonly codes = new Map<string, string>();
 
   constructor(
     private readonly random: Random,
@@ -64,9 +65,13 @@ export class Team {
     await client.joined();
     await this.mail.confirm(client, `${nick}@example.org`);
     await this.ntfy.subscribe(nick, (event) => this.onNotification(nick, event));
-    client.write(JSON.stringify({ type: 'set-pager', id: 'pager', service: 'ntfy', address: nick }));
-    accepted(await client.until(({ id, type }) => id === 'pager' && type !== 'sent', 'an answer to set-pager'));
-    await until(`${nick} has acknowledged the test page`, () => this.confirmed.has(nick));
+    const send = async (type: string, fields: object) => {
+      client.write(JSON.stringify({ type, id: type, ...fields }));
+      accepted(await client.until((event) => event.id === type && event.type !== 'sent', `an answer to ${type}`));
+    };
+    await send('set-pager', { service: 'ntfy', address: nick });
+    await until(`${nick} has got the test page`, () => this.codes.has(nick));
+    await send('confirm-pager', { code: this.codes.get(nick) });
     return client;
   }
 
@@ -75,7 +80,7 @@ export class Team {
     if (event.event === 'message_clear') return void this.cleared.add(`${person} ${id}`);
     const button = actions?.find(({ action }) => action === 'http')?.url;
     if (!button) return log(`${person} is told: ${title}`);
-    if (!this.confirmed.has(person)) return void ((await press(button)) === 200 && this.confirmed.add(person));
+    if (!this.codes.has(person)) return void this.codes.set(person, title?.split('code')[1] ?? '');
     const page: Page = { id, at: Date.now(), person, text: `${title}\n${message}` };
     this.pages.push(page);
     log(`${person} is paged: ${title} ${/\d+ alerts in all.*/.exec(page.text) ?? ''}`);
