@@ -60,7 +60,7 @@ export class HostFaults {
     process.whenKilled(() => {
       slot.watched = undefined;
       if (this.losesPower(fault)) slot.disk.losePower();
-      this.restartAfter(slot, fault.forMs);
+      this.restartUnlessRepaired(slot, fault.forMs);
     });
     return `${slot.host.name} ${when} call ${calls} to its disk`;
   }
@@ -85,7 +85,7 @@ export class HostFaults {
     process.whenKilled(() => {
       slot.watched = undefined;
       slot.disk.whenRead = () => context.later(0, losePower);
-      this.restartAfter(slot, fault.forMs);
+      this.restartUnlessRepaired(slot, fault.forMs);
     });
     return `${slot.host.name} before its next sync of the journal, and again when it has read that`;
   }
@@ -278,6 +278,11 @@ export class HostFaults {
   /** Whether killing this server is safe. A server without a disk loses its data when it is killed. */
   private mayKill(slot: ServerSlot): boolean {
     return this.hasDisks || this.cluster.mayLose(slot);
+  }
+
+  /** A crash that waits for a disk call may never happen. It must not restart a server that a scenario kills after the repair. */
+  private restartUnlessRepaired(slot: ServerSlot, ms: number): void {
+    this.context.later(ms, () => this.cluster.startServer(slot));
   }
 
   private restartAfter(slot: ServerSlot, ms: number): void {
