@@ -14,6 +14,7 @@ import type { PersonKey } from '../../../src/chat/values/ids';
 import { type ChatLimits, MIN_LEASE_MS } from '../../../src/chat/values/limits';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { record, type Schema } from '../../../src/lib/schema';
+import { MAX_PAYLOAD_BYTES } from '../../../src/protocol/wire/limits';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { runOf, WORST_PIECES, worstKeyword } from './contents';
 
@@ -185,7 +186,15 @@ export class Greed {
       }
       case 'list': {
         const make = this.makerOf(holds.item, field, fresh);
-        return () => Array.from({ length: holds.max }, (_, nth) => make(nth % fresh.length));
+        // A list ends once it exceeds a frame. Full lists within full lists would take more memory than this process has.
+        return () => {
+          const items: unknown[] = [];
+          for (let units = 0; items.length < holds.max && units <= MAX_PAYLOAD_BYTES;) {
+            items.push(make(items.length % fresh.length));
+            units += JSON.stringify(items.at(-1) ?? null).length;
+          }
+          return items;
+        };
       }
       case 'union':
         return this.makerOf(this.pick(holds.members), field, fresh);
