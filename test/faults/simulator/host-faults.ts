@@ -60,7 +60,7 @@ export class HostFaults {
     process.whenKilled(() => {
       slot.watched = undefined;
       if (this.losesPower(fault)) slot.disk.losePower();
-      this.restartUnlessRepaired(slot, fault.forMs);
+      this.restartAfter(slot, fault.forMs);
     });
     return `${slot.host.name} ${when} call ${calls} to its disk`;
   }
@@ -85,7 +85,7 @@ export class HostFaults {
     process.whenKilled(() => {
       slot.watched = undefined;
       slot.disk.whenRead = () => context.later(0, losePower);
-      this.restartUnlessRepaired(slot, fault.forMs);
+      this.restartAfter(slot, fault.forMs);
     });
     return `${slot.host.name} before its next sync of the journal, and again when it has read that`;
   }
@@ -280,12 +280,8 @@ export class HostFaults {
     return this.hasDisks || this.cluster.mayLose(slot);
   }
 
-  /** A crash that waits for a disk call may never happen. It must not restart a server that a scenario kills after the repair. */
-  private restartUnlessRepaired(slot: ServerSlot, ms: number): void {
-    this.context.later(ms, () => this.cluster.startServer(slot));
-  }
-
+  /** Does nothing after the repair, which starts all servers itself. A late restart could revive one that a scenario has killed since. */
   private restartAfter(slot: ServerSlot, ms: number): void {
-    this.cluster.scheduler.after(ms, () => this.cluster.startServer(slot));
+    this.context.later(ms, () => this.cluster.startServer(slot));
   }
 }
