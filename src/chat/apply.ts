@@ -17,6 +17,7 @@ import {
   type Unassign,
   unbatched,
 } from './api/commands';
+import { endEarlierExports } from './features/accounts/exports';
 import { applySignInRules } from './features/accounts/identities';
 import { applyRescue, ErasedPeople } from './features/accounts/people';
 import { applyDiskEvent } from './features/alerts/disk-events';
@@ -90,6 +91,7 @@ function onVersionSwitch(application: Application, from: number): void {
   if (from >= VERSION_0_6) return;
   markEarlierAdmins(state);
   switchPagingRules(application);
+  endEarlierExports(state);
   // Version 0.5.0 did not delete the e-mail addresses of invited people when it erased them, so delete those now.
   if (state.table(ErasedPeople).size > 0) eraseInviteeAddresses(state);
 }

@@ -8,6 +8,7 @@ import { command, feature, type Result } from '../../rules/feature';
 import { findPerson } from '../../rules/nicks';
 import { tell } from '../../rules/notices';
 import { requireAdmin } from '../../rules/preconditions';
+import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN, PersonKey } from '../../values/ids';
@@ -66,6 +67,12 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   // The notice has no author, so the admin cannot edit or delete it.
   if (!isOwn) tell(application, found.key, text);
 });
+
+/** Ends the grants of 0.5.0. They would now read more than the messages and files of which their people were told. */
+export function endEarlierExports(state: ChatState): void {
+  const grants = state.table(ExportGrants);
+  grants.deleteAll(grants.rows());
+}
 
 export const personExports = feature({
   commands: [exportPerson],

@@ -6,12 +6,13 @@ import { TABLES } from '../../../../src/chat/snapshot';
 import { Credentials } from '../../../../src/chat/state/credentials';
 import type { Person } from '../../../../src/chat/state/people';
 import type { ChatState } from '../../../../src/chat/state/state';
-import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
+import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { PersonKey } from '../../../../src/chat/values/ids';
 import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
 import type { Transfers } from '../../../../src/client/session/transfers';
 import { exportEntries } from '../../../../src/client/text/person-export';
 import type { Schema } from '../../../../src/lib/schema';
+import { encodeEntry } from '../../../../src/protocol/wire/batch';
 import { profileOf } from '../../../../src/server/clients/exports';
 import { recordsOf } from '../../../../src/server/clients/person-records';
 import { DAVE, post } from '../../chat/on-call';
@@ -198,6 +199,15 @@ test('an export in small pages has the same activity and account as one in large
 
 test('during the upgrade, an export has no more than the person is told: their messages and files', async () => {
   expect((await copyOf(new Scene({}, VERSION_0_5)))['account.txt']).toMatch(/^THIS FILE IS INCOMPLETE: .*\n$/);
+});
+
+test('an export that began during the upgrade must be started again after it, because its person was told of less than it would have', async () => {
+  const scene = new Scene({}, VERSION_0_5);
+  const grant = scene.grant(ANN, 'bob');
+  scene.server.options.maxVersion = VERSION_0_6;
+  scene.server.propose(encodeEntry({ type: 'version', version: VERSION_0_6 }));
+  await expect(scene.copy(ANN, grant)).rejects.toThrow('start it again');
+  expect(await scene.copy(ANN, scene.grant(ANN, 'bob'))).not.toHaveProperty('why');
 });
 
 test('an export from a server of 0.5.0, which gives only messages and files, says that it is incomplete', async () => {
