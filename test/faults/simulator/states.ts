@@ -31,6 +31,7 @@ function comparerOf(schema: Schema<unknown>): Comparer {
   const { holds } = schema;
   if (schema === Marks) return (a, b) => areMarksEqual(a as Marks, b as Marks);
   if (holds.kind === 'checked') return comparerOf(holds.inner);
+  if (holds.kind === 'list') return listComparer(encodingComparer(holds.item));
   if (holds.kind !== 'record') return isEqual;
   const tests = Object.keys(holds.fields).map((name, at) => {
     const [left, right] = ['a', 'b'].map((side) => `${side}[${JSON.stringify(name)}]`);
@@ -38,6 +39,12 @@ function comparerOf(schema: Schema<unknown>): Comparer {
   });
   const build = new Function('fields', `return (a, b) => ${tests.join(' && ') || 'true'}`);
   return build(Object.values<Schema<unknown>>(holds.fields).map(comparerOf));
+}
+
+/** Compares lists item by item, so that an item that differs only in memory does not cause the whole list to be encoded. */
+function listComparer(isItemAlike: Comparer): Comparer {
+  return (a, b) =>
+    Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, at) => isItemAlike(item, b[at]));
 }
 
 /** Deep equality in which the order of a map or set counts. */
