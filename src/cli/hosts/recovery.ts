@@ -128,12 +128,14 @@ async function newKey(earliestMs = 0): Promise<RecoveryKey> {
 
 /**
  * Creates a recovery file's content with a new key. Fails if the bucket already holds a backup, which that key could
- * not decrypt.
+ * not decrypt, unless the file exists by then.
  * @throws ExitError
  */
 async function newRecovery(file: string, to: string): Promise<Recovery> {
   const settings = settingsInEnvironment();
   if (await hasRestorePoints({ file, to, settings })) {
+    // Another process, such as a server that has just started, may have created the file and that backup meanwhile.
+    if (existsSync(file)) return readRecovery(file);
     const advice = "put your copy of this file back, or, if the backup is another cluster's, point backup.to elsewhere";
     throw new ExitError(EXIT.config, `${file}: not found, but needed to decrypt the backup in ${to}; ${advice}`);
   }
