@@ -104,12 +104,16 @@ function alertRow(alert: OpenAlertRow, isSelected: boolean, state: WindowState, 
   return `${hue}${start}${SGR.reset}${pagesMe ? BADGES.red : style}${stateText}${SGR.reset} ${style}${title}${end}${SGR.reset}`;
 }
 
-/** An alert's state and owner. The short form begins with the owner, so that the name is never cut off. */
+/**
+ * An alert's state and owner. The short form begins with the owner, so that the name is never cut off. It has no room for the
+ * reason why an alert pages nobody.
+ */
 function stateOf(alert: OpenAlertRow, { person, time }: ChatModel, isWide: boolean): string {
   const { owner, until, pagesMe } = alert;
   const name = owner?.person === person ? 'you' : owner?.nick;
   if (pagesMe) return formatAlertState(alert, time).toUpperCase();
-  if (isWide || !name) return formatAlertState(alert, time, name);
+  if (isWide) return formatAlertState(alert, time, name);
+  if (!name) return formatAlertState({ ...alert, whyNoPage: undefined }, time);
   return `${name}: ${until ? `snoozed ${formatDuration(until - time)}` : 'acknowledged'}`;
 }
 

@@ -24,7 +24,7 @@ const ALERTS = [
   alertRow(4),
   alertRow(5, { state: 'acknowledged', owner: ALICE }),
   alertRow(6, { state: 'snoozed', owner: BOB, until: TIME + 180 * MINUTE }),
-  alertRow(7, { state: 'quiet', severity: 'warning' }),
+  alertRow(7, { state: 'quiet', severity: 'warning', whyNoPage: 'its sender has no group to page' }),
 ];
 
 function opened(
