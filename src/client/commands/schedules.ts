@@ -76,7 +76,10 @@ function schedule([name = '', ...words]: readonly string[], context: ScheduleCon
   if (!isTimeZone(timeZone)) return wrong(`needs a known time zone, not ${excerpt(timeZone)}`);
   const first = from ?? (rotation ? undefined : DEFAULT_START);
   const start = first === undefined ? undefined : localStartOf(first, timeZone, context.now);
-  if (start === '') return wrong('needs a weekday or a date such as 2027-01-11 after from, and a time zone in full');
+  if (start === '')
+    return wrong(
+      'needs a weekday or a date such as 2027-01-11 after from, a time up to 23:59, and a time zone in full',
+    );
   if (present !== undefined && !/^\S+$/.test(present))
     return problem('/schedule needs one username after now, as in /schedule oncall alice bob now bob');
   return post({ type: 'set-schedule', group, nicks, days, start, timeZone, present: present && bareNick(present) });

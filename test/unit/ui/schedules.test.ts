@@ -50,7 +50,7 @@ describe('/schedule', () => {
     ['db alice every 12h', 'whole days or weeks'],
     ['db alice every', 'whole days or weeks'],
     ['db alice from someday', 'a weekday or a date'],
-    ['db alice from mon 25:00', 'a weekday or a date'],
+    ['db alice from mon 25:00', 'a time up to 23:59'],
     ['db alice from', 'a weekday or a date'],
     ['db alice Europe/Atlantis', 'not Europe/Atlantis'],
     ['db alice from mon from tue', 'only once'],
