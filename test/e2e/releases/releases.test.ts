@@ -69,6 +69,17 @@ async function openWithPreviousRelease({ cluster }: TeamChat): Promise<void> {
   expect(snapshots()).toEqual(oldSnapshots);
 }
 
+/** Leaves out of a group's record what its schedule changes as the days pass: who is on call, the order, the next handover and the overrides. */
+function withoutShifts(record: { readonly schedule?: { people: string[]; days: number; timeZone: string } }): object {
+  if (!record.schedule) return record;
+  const { people, days, timeZone } = record.schedule;
+  return {
+    ...record,
+    members: [expect.any(String)],
+    schedule: { people: expect.arrayContaining(people), days, timeZone },
+  };
+}
+
 describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (version, source) => {
   const fileOf = (name: string) => path.join(RELEASES, version, name);
   let kept: Credentials;
@@ -102,7 +113,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       linesOf(text)
         .filter(isKept)
         .map((line) => ({ ...JSON.parse(line), ...ignored }));
-    const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8'));
+    const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8')).map(withoutShifts);
     // Skip the first and the last record. The first depends on the clock, and the running chat may add notices before the last.
     expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
   });
