@@ -549,7 +549,7 @@ export const mutants: readonly Mutant[] = [
   mutant('an-unconfirmed-pager-is-paged', {
     path: 'src/chat/features/outbox/pager-state.ts',
     from: '(one) => !isUnconfirmed(state, one)',
-    to: '() => true',
+    to: '(one) => true',
   }),
   mutant('a-pager-is-not-told-that-its-page-is-over', {
     path: 'src/server/outbox/due.ts',

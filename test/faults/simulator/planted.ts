@@ -6,7 +6,7 @@ import { runSeeds } from './pool';
 export const MAX_SEEDS = 300;
 
 /** Failures that do not count as finding a planted bug: a JavaScript error in the changed code, or a timeout (as on a busy machine). */
-const BROKEN = /TypeError|ReferenceError|is not a function|of undefined|it takes more than/;
+const BROKEN = /TypeError|ReferenceError|is not a function|is not defined|of undefined|it takes more than/;
 
 export interface Hunt {
   readonly from: number;
