@@ -85,6 +85,9 @@ interface Seen {
   /** How many committed rounds were on the server's disk when the process started. */
   stored: number;
   committed: number;
+  /** The end of the log, including the rounds that are only accepted, and the generation of members to which it belongs. */
+  end: number;
+  generation: number;
   applied: number;
   events: number;
 }
@@ -282,6 +285,7 @@ export class Checks {
     seen.hasVoted ||= replica.context.memory.standing === 'voter';
     if (seen.hasVoted && replica.context.memory.committed < seen.stored)
       throw new Violation('only voters vote', `server ${server.id} is a voter, and lacks committed rounds`);
+    this.keepsAccepted(server, replica, seen);
     if (replica.context.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
     this.count += this.queued.after(server);
@@ -558,10 +562,19 @@ export class Checks {
   private seenOf(core: ServerCore): Seen {
     let seen = this.seen.get(core);
     if (!seen) {
-      seen = { hasVoted: false, stored: 0, committed: 0, applied: 0, events: 0 };
+      seen = { hasVoted: false, stored: 0, committed: 0, end: 0, generation: 0, applied: 0, events: 0 };
       this.seen.set(core, seen);
     }
     return seen;
+  }
+
+  /** Checks that the log never gets shorter, as by a snapshot's installation. Only a change of members voids the accepted values. */
+  private keepsAccepted({ id }: Watched, replica: Replica, seen: Seen): void {
+    const { log, generation } = replica.context.memory;
+    if (generation === seen.generation && log.end < seen.end)
+      throw new Violation('accepted stays', `server ${id} forgets what it has accepted in round ${seen.end - 1}`);
+    seen.end = log.end;
+    seen.generation = generation;
   }
 
   /** Checks that a committed round never changes its value, and that the log has no gap. */

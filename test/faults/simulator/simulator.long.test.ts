@@ -40,6 +40,7 @@ test('pages reach all channels from before an upgrade until after it, while serv
 // Each planted bug is listed with a seed that is known to find it. The next few seeds are tried as well, so that the test still passes when
 // a change to the simulator alters what each seed does.
 test.each([
+  ['installing-drops-accepted-values', 1, ['one-ahead', 'crash'], 'forgets what it has accepted'],
   ['votes-with-gaps', 2, ['all-journals'], 'lacks committed rounds'],
   ['gaps-are-forgotten-by-a-write', 19, ['all-journals'], 'forgets that rounds are committed'],
   ['a-lost-undecided-vote-is-accepted', 26, ['lost-vote'], 'something else than was durable'],
