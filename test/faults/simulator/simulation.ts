@@ -33,6 +33,8 @@ const MTU_WITHIN_MS = 15_000;
 const RECONNECTED_MS = 3000;
 /** A run counts as endless after this many events for every three servers. Most events are disk calls. */
 const MAX_EVENTS = 500_000;
+/** The least `snapshotBytes` in the scenario of the alerts. */
+const ALERTS_SNAPSHOT_BYTES = 6000;
 /** The fault phase is extended until the run has enough events, but to at most this multiple of its planned length. */
 const LONGEST = 60;
 /** The interval at which copying all servers' disks (for a later rollback) is retried while one server is still recovering. */
@@ -90,7 +92,9 @@ export function simulateScenario(plan: Plan, scenario: Scenario, trace = new Tra
   // The scenario of the outages has whole hosts, each with a server, a balancer and a gateway.
   const hosts = Math.min(plan.servers, 3);
   const size = scenario === 'outages' ? { servers: hosts, balancers: hosts, gateways: hosts } : { balancers: 2 };
-  return new Run({ ...plan, clients: 1, ...size, ...SCENARIOS[scenario].plan }, trace).perform(scenario);
+  // Storms of alerts take a thousand rounds and make the state large. A snapshot after each round would exceed `MAX_EVENTS` by itself.
+  const snapshotBytes = Math.max(plan.snapshotBytes, scenario === 'alerts' ? ALERTS_SNAPSHOT_BYTES : 0);
+  return new Run({ ...plan, clients: 1, snapshotBytes, ...size, ...SCENARIOS[scenario].plan }, trace).perform(scenario);
 }
 
 class Run {
