@@ -142,9 +142,15 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       await until('known', () => heard.length === 1);
       dealer.close();
       await until('the disconnect is seen', () => disconnects() > 0);
+      // ZeroMQ reports a disconnect before it removes the peer's queue. Until then, a message is lost like one on the wire.
+      await until('the peer is removed', () => {
+        router.send(heard[0]?.peer as PeerKey, [bytes('probe')]);
+        return undelivered.length > 0;
+      });
       router.send(heard[0]?.peer as PeerKey, [bytes('too'), bytes('late')]);
-      await until('it is told', () => undelivered.length > 0);
-      expect(undelivered).toEqual(['gone: too,late']);
+      const reports = () => undelivered.filter((one) => one !== 'gone: probe');
+      await until('it is told', () => reports().length > 0);
+      expect(reports()).toEqual(['gone: too,late']);
     });
 
     it('reports connections and disconnections, and reconnects', async () => {
