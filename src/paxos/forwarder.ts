@@ -3,7 +3,7 @@
  *
  *   Forward(serial) ─▶ Taken(serial) | NotLeader(serial)
  *
- * Invariant: while the leader's ballot stays the same, no command is lost or reordered. An unanswered batch is resent with the
+ * Invariant: until `drop` is called, no command is lost or reordered. An unanswered batch is resent with the
  * same commands and serial, so the leader may get it twice and the state machine must deduplicate. When the ballot changes, all
  * queued commands are dropped and the caller proposes them again. If the leader's queue is full, the batch is retried later.
  *

@@ -108,7 +108,7 @@ export class Replica {
    * Commands may be lost if there is no leader, if more than `backlogBytes` are queued, or if the leader changes. Keep each
    * command until it is committed, and propose it again, in order, after a `role` effect with a leader and after a timeout. A
    * command may then be committed twice, so your state machine must deduplicate. While the leader stays the same, commands that
-   * were queued here are neither lost nor reordered.
+   * were queued here are neither lost nor reordered, unless you call `dropUnansweredCommands`.
    * @throws PaxosError `bad-command`
    */
   propose(commands: readonly Uint8Array[], nowMs: number): Effect[] {
@@ -117,6 +117,17 @@ export class Replica {
     if (this.election.role === 'leader') this.proposer.enqueue(this.context.me, commands);
     else if (this.election.leader.server !== 0) this.forwarder.enqueue(commands);
     return this.finish();
+  }
+
+  /**
+   * Drops the commands that are queued for a leader which does not answer them, as a change of leader does. Use it if some
+   * of them must not be stored any more.
+   * @returns whether the queue was dropped; if so, propose all uncommitted commands again
+   */
+  dropUnansweredCommands(): boolean {
+    if (this.forwarder.reachesLeader) return false;
+    this.forwarder.drop();
+    return true;
   }
 
   /** Backpressure: how many more bytes of commands `propose` should be given now. 0 if there is no leader. */

@@ -719,6 +719,7 @@ export class ServerCore {
     if (agreementMs !== undefined) this.counters.agreements.add(agreementMs);
     const next = this.applier.applied;
     const since = this.checkpoints.round;
+    const erasedAt = this.context.chat.lastErasure.round;
     try {
       this.applier.onCommit(round, value);
     } catch (cause) {
@@ -726,6 +727,15 @@ export class ServerCore {
     }
     if (this.applier.applied > next) this.divergence.onApplied(round, value, since);
     this.members.maybeRaiseFormat();
+    if (this.context.chat.lastErasure.round !== erasedAt) this.dropErasedCommands();
+  }
+
+  /**
+   * A command that could not reach the leader from here may have been committed through another server, and be erased by now.
+   * Forwarding that copy later would write its text to all journals again, so only the uncommitted commands are kept.
+   */
+  private dropErasedCommands(): void {
+    if (this.replica.dropUnansweredCommands()) this.proposeAgain();
   }
 
   /** Continues from a peer's snapshot, which replaces the chat's state here. */
@@ -742,6 +752,7 @@ export class ServerCore {
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
     this.context.log('info', `continuing from the snapshot at round ${round}`);
+    this.dropErasedCommands();
     this.execute(this.replica.install(round, this.nowMs(), chat.cluster.change));
   }
 
@@ -766,6 +777,11 @@ export class ServerCore {
     if (leader.server === 0) return;
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader, this.members.bootstrapVersion);
+    this.proposeAgain();
+  }
+
+  /** Proposes the clients' uncommitted commands again, after Paxos has dropped its queue. */
+  private proposeAgain(): void {
     this.openings.proposeOlderThan(0);
     this.context.pending.requeueAll();
     this.uploads.propose();

@@ -27,6 +27,10 @@ test.each([
   expect((await simulate({ ...planOf(seed), gateways: 0 })).violation).toBeUndefined();
 });
 
+test('an erased text does not return to the journals when a server reaches the leader again, and has a copy of its command', async () => {
+  expect((await simulate(planOf(901_027))).violation).toBeUndefined();
+});
+
 test.each([4, 11])("posts are still committed while one host's links drop large packets (seed %i)", async (seed) => {
   const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();

@@ -253,6 +253,23 @@ describe('with connections that are cut in one direction', () => {
     expect(cluster.leader()).toBeDefined();
   });
 
+  test('commands that a follower drops because its leader does not answer are never committed, and other followers keep theirs', () => {
+    const cluster = healthy(3, 1);
+    const leader = cluster.leader()!.id;
+    const [cut, other] = cluster.servers.filter((id) => id !== leader);
+    cutOff(cluster, new Set<Cut>([`requested ${cut!}>${leader}`]));
+    const dropped = [cluster.propose(cut!), cluster.propose(cut!)];
+    // Their sender no longer waits for them, so it does not propose them again.
+    cluster.node(cut!).pending = [];
+    cluster.run(3000);
+    const kept = [cluster.propose(other!), cluster.propose(other!)];
+    expect([cut!, other!].map((id) => cluster.node(id).replica!.dropUnansweredCommands())).toEqual([true, false]);
+    cutOff(cluster, new Set());
+    cluster.run(3000);
+    expect(cluster.leader()?.id).toBe(leader);
+    expect([...dropped, ...kept].map((one) => isCommitted(cluster, one))).toEqual([false, false, true, true]);
+  });
+
   test('as long as a majority is connected, some server serves clients, every serving server gets commands committed, and the leader is stable', () => {
     for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
