@@ -223,8 +223,8 @@ export class VirtualCluster {
     }
   }
 
-  /** A client of this server sends a command. */
-  async do(server: number, client: number, firstSeq: number, command: Command): Promise<void> {
+  /** A client of this server sends a command. No time passes. */
+  submit(server: number, client: number, firstSeq: number, command: Command): void {
     const group = encodeEntry({
       type: 'group',
       session: sessionId(client),
@@ -232,7 +232,12 @@ export class VirtualCluster {
       settled: 0,
       commands: toGroupCommands([command]),
     });
-    this.perform(server, this.core(server).onClient(client, { type: 'submit', group }));
+    this.request(server, client, { type: 'submit', group });
+  }
+
+  /** A client of this server sends a command, and waits long enough for it to be committed. */
+  async do(server: number, client: number, firstSeq: number, command: Command): Promise<void> {
+    this.submit(server, client, firstSeq, command);
     await this.pass(500);
   }
 
@@ -241,23 +246,18 @@ export class VirtualCluster {
     this.perform(server, this.core(server).onBalancer({ type: 'assign', assignment: client }));
   }
 
-  async enter(server: number, client: number, seen: { readonly position?: number } = {}): Promise<void> {
-    const core = this.core(server);
+  /** Assigns a client to this server, and asks to open its session there. No time passes. */
+  open(server: number, client: number, seen: { readonly position?: number } = {}): void {
     this.assign(server, client);
-    this.perform(server, core.onClient(client, { type: 'greet' }));
-    const open = openRequest(client, NONCE, { nick: `nick${client}`, ...seen });
-    this.perform(server, core.onClient(client, open));
+    this.request(server, client, { type: 'greet' });
+    this.request(server, client, openRequest(client, NONCE, { nick: `nick${client}`, ...seen }));
+  }
+
+  /** Opens a client's session on this server, and joins the lobby. */
+  async enter(server: number, client: number, seen: { readonly position?: number } = {}): Promise<void> {
+    this.open(server, client, seen);
     await this.pass(500);
-    const session = sessionId(client);
-    const group = encodeEntry({
-      type: 'group',
-      session,
-      firstSeq: 1,
-      settled: 0,
-      commands: toGroupCommands([{ type: 'join', room: 'lobby' }]),
-    });
-    this.perform(server, this.core(server).onClient(client, { type: 'submit', group }));
-    await this.pass(500);
+    await this.do(server, client, 1, { type: 'join', room: 'lobby' });
   }
 
   request(server: number, client: number, request: Parameters<ServerCore['onClient']>[1]): void {
