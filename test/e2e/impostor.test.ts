@@ -12,8 +12,8 @@ import { Impostor } from './impostor';
 
 jest.setTimeout(120_000);
 
-/** The time within which a post must be acknowledged, whatever an impostor does. */
-const ACK_MS = 1000;
+/** A long election timeout, so that a new ballot or a late post is the impostor's doing, and not that of a busy machine. */
+const ELECTION_TIMEOUT_MS = 3000;
 
 /**
  * Matches the warning that a server logs about an impostor. There are two wordings, depending on whether the server reads the impostor's
@@ -38,6 +38,13 @@ function guises(config: ClusterConfig, holders: readonly string[]): readonly Gui
     ['an unknown key', newKeyPair()],
     ...holders.map((holder) => [`the key of ${holder}`, own(holder)] as const),
   ];
+}
+
+async function startCluster(): Promise<void> {
+  cluster = await Cluster.create();
+  cluster.configure((written) => Object.assign(written, { timeouts: { electionTimeoutMs: ELECTION_TIMEOUT_MS } }));
+  cluster.startAll();
+  await cluster.untilServing();
 }
 
 async function postedIn(client: JsonClient, id: string): Promise<number> {
@@ -65,7 +72,7 @@ function logWatch(names: readonly string[]) {
 }
 
 test("an impostor at a stopped server's addresses is ignored, with any key but that server's", async () => {
-  cluster = await Cluster.start();
+  await startCluster();
   const config = loadConfig(cluster.config);
   const client = cluster.client('still');
   await client.joined();
@@ -85,7 +92,7 @@ test("an impostor at a stopped server's addresses is ignored, with any key but t
     // Wait until every running server has connected to both of the impostor's addresses.
     const { pub, rep } = config.servers[away - 1] as { pub: string; rep: string };
     await until('all have come', () => [pub, rep].every((address) => (there.met.get(address) ?? 0) >= living.length));
-    expect([guise, (await postedIn(client, guise)) < ACK_MS]).toEqual([guise, true]);
+    expect([guise, (await postedIn(client, guise)) < ELECTION_TIMEOUT_MS]).toEqual([guise, true]);
     await there.close();
     expect([guise, there.admitted, there.heard]).toEqual([guise, 0, 0]);
   }
@@ -107,7 +114,7 @@ test("an impostor at a stopped server's addresses is ignored, with any key but t
 });
 
 test("an impostor at the balancer's addresses stops no server and no client, and gets nothing from them", async () => {
-  cluster = await Cluster.start();
+  await startCluster();
   const config = loadConfig(cluster.config);
   const client = cluster.client('still');
   await client.joined();

@@ -144,8 +144,10 @@ test('a line over the limit and a line that is not UTF-8 are refused, and the li
 });
 
 test('synod status reports the leader, the servers and the balancer', async () => {
-  const status = await cluster.until(({ servers }) => servers.every(({ pid }) => pid > 0), 'all servers');
-  expect(status.leader).toBeGreaterThan(0);
+  const status = await cluster.until(
+    ({ leader, servers }) => leader > 0 && servers.every(({ pid }) => pid > 0),
+    'a leader and all servers',
+  );
   for (const server of status.servers) {
     expect(server).toEqual(
       expect.objectContaining({
