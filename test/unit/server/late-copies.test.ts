@@ -2,13 +2,19 @@
  * Tests what happens to the copy of a post that is stuck on a follower, while its client posts it through another server and
  * deletes it (ADR 37).
  */
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
 import { JOURNAL } from '../../../src/store/journal/journal';
 import { say } from './harness';
 import { VirtualCluster } from './virtual';
 
+const { requestTimeoutMs } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS).paxos;
+const { retryMs, erasePauseMs } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS).server;
+/** A follower counts its leader as unreachable when a forwarded command has had no answer for this long. */
+const UNREACHABLE_MS = 2 * requestTimeoutMs;
 const SECRET = 'hunter2';
 const AUTHOR = 1;
 const BYSTANDER = 2;
+const NEWCOMER = 3;
 /** The messages that bring a follower the values of the log. */
 const VALUES = ['Accept', 'Values'];
 
@@ -27,7 +33,7 @@ async function withStuckPost() {
   lost.add('Forward');
   cluster.submit(follower, AUTHOR, 2, say(SECRET));
 
-  /** Moves the author to the leader, where they send the post again and delete it. Returns when the leader has erased it. */
+  /** Moves the author to the leader, where they send the post again and delete it, and waits until the leader has erased it. */
   async function repeatAndDelete(): Promise<void> {
     cluster.open(leader, AUTHOR);
     await cluster.pass(50);
@@ -35,7 +41,13 @@ async function withStuckPost() {
     await cluster.pass(50);
     expect(await isInJournal(cluster, leader)).toBe(true);
     cluster.submit(leader, AUTHOR, 3, { type: 'delete', room: 'lobby', index: 1 });
-    await cluster.pass(50);
+    await cluster.until('the erasure', () =>
+      cluster
+        .core(leader)
+        .figures()
+        .servers.some(({ erased }) => erased > 0),
+    );
+    expect(await isInJournal(cluster, leader)).toBe(false);
   }
   return { cluster, leader, follower, lost, repeatAndDelete };
 }
@@ -52,11 +64,13 @@ async function isInJournal(cluster: VirtualCluster, server: number, text = SECRE
 test('a follower that cannot reach the leader drops the copy at the erasure, and forwards the posts of others at once when it can', async () => {
   const { cluster, leader, follower, lost, repeatAndDelete } = await withStuckPost();
   cluster.submit(follower, BYSTANDER, 2, say('still waiting'));
-  await cluster.pass(1050);
+  const retryAtMs = cluster.nowMs + retryMs;
+  await cluster.pass(UNREACHABLE_MS);
   await repeatAndDelete();
   lost.clear();
-  // This is less than the time after which a server proposes an uncommitted command again in any case.
-  await cluster.pass(600);
+  await cluster.pass(requestTimeoutMs);
+  // The ordinary retry of uncommitted commands is not due yet, so only the erasure can have proposed the bystander's post again.
+  expect(cluster.nowMs).toBeLessThan(retryAtMs);
   expect(await isInJournal(cluster, leader, 'still waiting')).toBe(true);
   expect(await isInJournal(cluster, leader)).toBe(false);
 });
@@ -65,23 +79,24 @@ test('a follower that learns of the erasure only from a snapshot drops the copy 
   const { cluster, leader, follower, lost, repeatAndDelete } = await withStuckPost();
   for (const type of VALUES) lost.add(type);
   await repeatAndDelete();
-  await cluster.pass(5000);
   for (const type of VALUES) lost.delete(type);
   await cluster.until('equal servers', () => cluster.equal());
   expect(cluster.logged).toContainEqual(expect.stringContaining(`${follower}: continuing from the snapshot`));
   lost.clear();
-  await cluster.pass(1000);
+  await cluster.pass(requestTimeoutMs);
+  // A later post shows that the follower forwards commands again.
+  await cluster.enter(follower, NEWCOMER);
+  await cluster.do(follower, NEWCOMER, 2, say('later'));
+  expect(await isInJournal(cluster, leader, 'later')).toBe(true);
   expect(await isInJournal(cluster, leader)).toBe(false);
 });
 
 test('a copy that was delayed too briefly to be dropped causes a second erasure', async () => {
   const { cluster, leader, lost, repeatAndDelete } = await withStuckPost();
   await repeatAndDelete();
-  await cluster.pass(200);
-  expect(await isInJournal(cluster, leader)).toBe(false);
   lost.clear();
-  await cluster.pass(1000);
+  await cluster.pass(requestTimeoutMs);
   expect(await isInJournal(cluster, leader)).toBe(true);
-  await cluster.pass(25_000);
+  await cluster.pass(erasePauseMs + retryMs);
   for (const server of cluster.ids) expect(await isInJournal(cluster, server)).toBe(false);
 });

@@ -235,7 +235,7 @@ export class VirtualCluster {
     this.request(server, client, { type: 'submit', group });
   }
 
-  /** A client of this server sends a command, and waits long enough for it to be committed. */
+  /** A client of this server sends a command. Then enough time passes for it to be committed. */
   async do(server: number, client: number, firstSeq: number, command: Command): Promise<void> {
     this.submit(server, client, firstSeq, command);
     await this.pass(500);
