@@ -147,9 +147,9 @@ export class PhaseOne {
   }
 
   private sendRequest(peer: ServerId, from: Round): void {
-    const { nowMs, limits, outbox } = this.context;
+    const { nowMs, limits, outbox, memory } = this.context;
     this.awaited.set(peer, { from, retryAtMs: nowMs + limits.requestTimeoutMs });
-    const message = { type: 'Prepare', ballot: this.ballot, from } as const;
+    const message = { type: 'Prepare', ballot: this.ballot, from, incarnation: memory.incarnation } as const;
     outbox.afterDurable({ type: 'request', to: peer, message });
   }
 

@@ -12,7 +12,7 @@ import {
   REPORT_FIELDS,
 } from '../../chat/values/backup-report';
 import { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
-import { MemberChange, Ticket } from '../../chat/values/cluster';
+import { MemberChange, Ticket, VERSION_0_6 } from '../../chat/values/cluster';
 import { CoverageGap } from '../../chat/values/coverage';
 import { DiskEvent } from '../../chat/values/disk-events';
 import { Tip } from '../../chat/values/epochs';
@@ -35,11 +35,11 @@ import {
   typed,
   union,
 } from '../../lib/schema';
-import { MAX_SERVERS, ServerId } from '../../paxos/ballot';
-import { PaxosMessage } from '../../paxos/messages';
+import { Ballot, MAX_SERVERS, ServerId } from '../../paxos/ballot';
+import { PaxosMessage, type Prepare } from '../../paxos/messages';
 import { SERVER_STATES } from './client';
-import { PADDING, Padding } from './frames';
-import { packPayload, unpackPayload } from './msgpack';
+import { LOWEST_WIRE_VERSION, PADDING, Padding } from './frames';
+import { type Bad, packPayload, unpackPayload } from './msgpack';
 
 // ---- The status of a server ---------------------------------------------------------------------------------------
 
@@ -307,6 +307,9 @@ export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLo
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
+/** A Prepare with its sender's incarnation number. Requires protocol version 21. The codec converts it from and to a Prepare. */
+const FullPrepare = typed('FullPrepare', { ballot: Ballot, from: count, incarnation: count });
+
 /** Add new messages at the end, because a message's type is encoded as its index. */
 export const PeerMessage = union(
   ...PaxosMessage.members,
@@ -335,7 +338,9 @@ export const PeerMessage = union(
   CoverageReply,
   FullHealthRequest,
   FullHealthReply,
+  FullPrepare,
 );
+export type PeerMessage = Exclude<Of<typeof PeerMessage>, { readonly type: 'Prepare' | 'FullPrepare' }> | Prepare;
 
 export const PeerEnvelope = record({
   /** The ID of the sender's log, or '' if it has no log yet. */
@@ -351,7 +356,8 @@ export const PeerEnvelope = record({
   tip: optional(Tip),
   padding: Padding,
 });
-export type PeerEnvelope = Of<typeof PeerEnvelope>;
+type WireEnvelope = Of<typeof PeerEnvelope>;
+export type PeerEnvelope = Omit<WireEnvelope, 'message'> & { readonly message: PeerMessage };
 
 /**
  * Returns the padding to add to a message, which tests whether a link passes large packets. While a test runs, state
@@ -369,7 +375,23 @@ export type PeerCodec = ReturnType<typeof createPeerCodec>;
 export function createPeerCodec(cluster: string, newestVersion?: number) {
   return {
     /** @param version the protocol version, by default the oldest. Receivers that do not support it drop the message */
-    encodePeer: (envelope: PeerEnvelope, version?: number) => packPayload(cluster, PeerEnvelope, envelope, version),
-    decodePeer: (payload: Uint8Array) => unpackPayload(cluster, PeerEnvelope, payload, undefined, newestVersion),
+    encodePeer: (envelope: PeerEnvelope, version = LOWEST_WIRE_VERSION) =>
+      packPayload(cluster, PeerEnvelope, toWire(envelope, version), version),
+    decodePeer: (payload: Uint8Array): PeerEnvelope | Bad => {
+      const envelope = unpackPayload(cluster, PeerEnvelope, payload, undefined, newestVersion);
+      return 'bad' in envelope ? envelope : fromWire(envelope);
+    },
   };
+}
+
+function toWire(envelope: PeerEnvelope, version: number): WireEnvelope {
+  const { message } = envelope;
+  if (message.type !== 'Prepare' || message.incarnation === undefined || version < VERSION_0_6) return envelope;
+  return { ...envelope, message: { ...message, type: 'FullPrepare', incarnation: message.incarnation } };
+}
+
+function fromWire(envelope: WireEnvelope): PeerEnvelope {
+  const { message } = envelope;
+  if (message.type !== 'FullPrepare') return envelope as PeerEnvelope;
+  return { ...envelope, message: { ...message, type: 'Prepare' } };
 }

@@ -24,6 +24,7 @@
  * - A learner does not collect votes, but receives a majority (two) in one step. The votes that the code would have collected were all
  *   sent and are not stale, so they can arrive again together. A candidate collects nothing either: its own promise and one more suffice.
  * - A refused Prepare gets no reply. Such a reply could only end a candidacy, or pass on a crash vector, which a RecoverReply does too.
+ * - A Prepare has no incarnation number. If its sender is known to have lost data, it may arrive both as a current and as a stale one.
  * - A server does not repeat a vote within one incarnation. The first copy is still in the network, and counts whenever a repeat would.
  * - Vote summaries are kept only about FAULTY servers. Any other server never forgets a vote, so a summary could tell it nothing.
  * - When damage leaves a gap in a log, the later values stay in the log. They are read only in the states `voter` and `outdated`, in
@@ -256,8 +257,8 @@ inline takeOver() {
 /* ---- acceptor.ts, candidacy.ts and proposer.ts ---- */
 
 #define isAwaited(b) (process[prepares[b]].role == candidate && memory[prepares[b]].promised == b)
-inline onPrepare(b) {
-  noteVoteSummary(prepares[b], b, 0);
+inline onPrepare(b, isStale) {
+  when(!isStale, noteVoteSummary(prepares[b], b, 0));
   when(M.standing == voter && b >= M.promised,
     promise(b);
     when(isAwaited(b), replyTo(prepares[b], Promise, true)));
@@ -457,6 +458,8 @@ inline wipe() {
 #define raises(s, b, count) (isTracked(s) && (b > I.voteSummary.ballot[s] || count > I.voteSummary.votes[s]))
 #define exceeds(u, w) (at(u, 0) > at(w, 0) || at(u, 1) > at(w, 1) || at(u, 2) > at(w, 2) || at(u, 3) > at(w, 3))
 #define hasPrepare(b) (isPeerBallot(b) && (raises(prepares[b], b, 0) || I.standing == voter && b + isAwaited(b) > I.promised))
+#define hasStalePrepare(b) (isPeerBallot(b) && isTracked(prepares[b]) && at(I.vector, prepares[b]) > 1 \
+  && I.standing == voter && b + isAwaited(b) > I.promised)
 #define mayVoteIn(b) (I.standing == voter && (b >= I.promised || ACCEPTS_BELOW_ITS_PROMISE))
 #define hasAccept(k) (isPeerBallot(k / ROUNDS) && accepts[k] > 0 && !(voted[self] >> k & 1) && mayVoteIn(k / ROUNDS))
 #define hasVote(v) (isOfGeneration(ballotOf(v)) && I.incarnation > 0)
@@ -484,7 +487,8 @@ end:
   :: atomic {
       if
       :: any8(x, mayStand); step(printf("stand %d", x); promise(x); P.role = candidate; prepares[x] = me)
-      :: any8(x, hasPrepare); step(printf("Prepare %d", x); onPrepare(x))
+      :: any8(x, hasPrepare); step(printf("Prepare %d", x); onPrepare(x, false))
+      :: any8(x, hasStalePrepare); step(printf("stale-Prepare %d", x); onPrepare(x, true))
       :: mayPropose && (generation(self) > 0 || !ONLY_CHANGE); step(printf("propose %d", M.promised); proposeNext(M.promised))
       :: any16(x, hasAccept); step(y = x % ROUNDS; x = x / ROUNDS; printf("Accept %d %d", x, y); onAccept(x, y))
       :: any16(x, hasPeerVote); step(printf("Accepted"); onAccepted(x))

@@ -151,6 +151,7 @@ class Run {
         this.tickets += 1;
         return this.carry(server, replica.issueTicket(`ticket-${this.tickets}`, NOW_MS));
       case 'Prepare':
+      case 'stale-Prepare':
       case 'Accept':
       case 'Heartbeat':
       case 'Values':
@@ -316,8 +317,12 @@ class Run {
   }
 
   private send(server: Server, message: PaxosMessage, to?: number): void {
-    if (message.type === 'Prepare') this.publish(`Prepare ${this.numberOf(message.ballot)}`, server, message);
-    else if (message.type === 'Recover')
+    if (message.type === 'Prepare') {
+      // A Prepare without an incarnation number always counts as current, and one with the number 0 as stale.
+      const { incarnation: _, ...prepare } = message;
+      this.publish(`Prepare ${this.numberOf(message.ballot)}`, server, prepare);
+      this.publish(`stale-Prepare ${this.numberOf(message.ballot)}`, server, { ...prepare, incarnation: 0 });
+    } else if (message.type === 'Recover')
       this.publish(`Recover ${server.id} ${to} ${message.incarnation}`, server, message);
     else if (message.type === 'Accept')
       this.publish(`Accept ${this.numberOf(message.ballot)} ${message.round}`, server, { ...message, committed: 0 });

@@ -31,6 +31,10 @@ test('an erased text does not return to the journals when a server reaches the l
   expect((await simulate(planOf(901_027))).violation).toBeUndefined();
 });
 
+test('a Prepare that arrives after its sender was wiped and has recovered does not put that server out of action again', async () => {
+  expect((await simulate(planOf(911_613))).violation).toBeUndefined();
+});
+
 test.each([4, 11])("posts are still committed while one host's links drop large packets (seed %i)", async (seed) => {
   const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();

@@ -8,7 +8,7 @@ describe('a candidate in Paxos phase 1', () => {
     const held = ['a', 'b'].map((text, round) => accepted(round, ballot(1, 2), text));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });
     bench.becomeCandidate();
-    expect(sent(bench.done, 'Prepare')[0]).toEqual({ type: 'Prepare', ballot: ballot(2, 1), from: 2 });
+    expect(sent(bench.done, 'Prepare')[0]).toEqual({ type: 'Prepare', ballot: ballot(2, 1), from: 2, incarnation: 1 });
   });
 
   test('adopts the value with the highest ballot for each round, regardless of the order in which the promises arrive', () => {
@@ -49,7 +49,7 @@ describe('a candidate in Paxos phase 1', () => {
     const own = bench.becomeCandidate();
     bench.promise(2, own, [accepted(0, ballot(0, 2), 'a')], { next: 4 });
     expect(bench.replica.view().role).toBe('candidate');
-    expect(sent(bench.flush(), 'Prepare')).toEqual([{ type: 'Prepare', ballot: own, from: 4 }]);
+    expect(sent(bench.flush(), 'Prepare')).toEqual([{ type: 'Prepare', ballot: own, from: 4, incarnation: 1 }]);
     const effects = bench.promise(2, own, [accepted(4, ballot(0, 2), 'e')], { from: 4 });
     expect(bench.replica.view().role).toBe('leader');
     expect(acceptsOf(effects)).toEqual(['0:a', '1:nop', '2:nop', '3:nop', '4:e']);
@@ -72,8 +72,8 @@ describe('a candidate in Paxos phase 1', () => {
     bench.wait(160);
     expect(sent(bench.flush(), 'Prepare')).toEqual(
       expect.arrayContaining([
-        { type: 'Prepare', ballot: own, from: 0 },
-        { type: 'Prepare', ballot: own, from: 4 },
+        { type: 'Prepare', ballot: own, from: 0, incarnation: 1 },
+        { type: 'Prepare', ballot: own, from: 4, incarnation: 1 },
       ]),
     );
   });
@@ -101,7 +101,7 @@ describe('a candidate in Paxos phase 1', () => {
     expect(bench.replica.view().role).toBe('candidate');
     expect(bench.ignored('stale incarnation')).toBe(1);
     bench.wait(10);
-    expect(sent(bench.flush(), 'Prepare')).toContainEqual({ type: 'Prepare', ballot: own, from: 0 });
+    expect(sent(bench.flush(), 'Prepare')).toContainEqual({ type: 'Prepare', ballot: own, from: 0, incarnation: 1 });
     bench.promise(2, own, [], { vector: [1, 2, 1, 1, 1] });
     expect(bench.replica.view().role).toBe('leader');
   });

@@ -1,3 +1,4 @@
+import { type Ballot, NO_BALLOT } from '../../../src/paxos/ballot';
 import type { CrashVector, RecoverReply, VoterStanding } from '../../../src/paxos/messages';
 import { seeds } from '../../support/seeds';
 import { accepted, Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
@@ -589,6 +590,18 @@ describe('a server that starts with its data', () => {
     bench.sendRequest(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.sendRequest(2, recover(0));
     expect(sent(bench.flush(), 'RecoverReply')[0]?.voteSummary).toEqual({ ballot: ballot(7, 2), votes: 0 });
+  });
+
+  test('is not told of a delayed Prepare from its earlier incarnation, which would make its intact disk look rolled back', () => {
+    const bench = new Bench();
+    const recordedAfter = (prepare: { readonly ballot: Ballot; readonly incarnation: number }) => {
+      bench.sendRequest(2, { type: 'Prepare', from: 0, ...prepare });
+      bench.sendRequest(2, recover(0));
+      return sent(bench.flush(), 'RecoverReply').at(-1)?.voteSummary.ballot;
+    };
+    bench.sendRequest(2, recover(2));
+    expect(recordedAfter({ ballot: ballot(7, 2), incarnation: 1 })).toEqual(NO_BALLOT);
+    expect(recordedAfter({ ballot: ballot(8, 2), incarnation: 2 })).toEqual(ballot(8, 2));
   });
 
   test('votes after a timeout if one peer is silent, but stops if that peer later reveals a rollback', () => {

@@ -15,7 +15,13 @@ import {
 import { PeerEnvelope } from '../../../../src/protocol/wire/peer';
 import { valuesOf } from '../../lib/values';
 
-export const envelopes = valuesOf(PeerEnvelope);
+/** Envelopes as the codec takes and returns them, in which a `FullPrepare` is a `Prepare` with an incarnation number. */
+export const envelopes = valuesOf(PeerEnvelope).map(
+  ({ message, ...head }): PeerEnvelope => ({
+    ...head,
+    message: message.type === 'FullPrepare' ? { ...message, type: 'Prepare' } : message,
+  }),
+);
 export const requests = valuesOf(ClientRequest);
 export const messages = valuesOf(ServerMessage);
 export const groups = valuesOf(Group);

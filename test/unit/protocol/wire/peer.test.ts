@@ -1,3 +1,4 @@
+import { VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { MAX_PAYLOAD_BYTES } from '../../../../src/protocol/wire/limits';
 import { createPeerCodec, type PeerEnvelope, PeerMessage } from '../../../../src/protocol/wire/peer';
 import { envelopes } from './arbitraries';
@@ -22,7 +23,7 @@ function changed(message: PeerEnvelope['message'], change: (fields: unknown[]) =
 describeCodec('payloads between servers', {
   values: envelopes,
   kindOf: ({ message }) => message.type,
-  encode: encodePeer,
+  encode: (value) => encodePeer(value, VERSION_0_6),
   decode: decodePeer,
 });
 describeHead('payloads between servers', encodePeer(envelope({ type: 'StatusRequest' })), decodePeer);
@@ -47,6 +48,13 @@ test('a ballot with a counter above 2^48 or a server ID above 65,535 is refused'
   expect(prepare(2 ** 48, 65_535)).not.toHaveProperty('bad');
   expect(prepare(2 ** 48 + 1, 2)).toHaveProperty('bad');
   expect(prepare(1, 65_536)).toHaveProperty('bad');
+});
+
+test("a Prepare carries its sender's incarnation number only once the protocol of 0.6.0 is enabled, because 0.5.0 cannot read it", () => {
+  const withoutIncarnation = { type: 'Prepare', ballot, from: 4 } as const;
+  const prepare = envelope({ ...withoutIncarnation, incarnation: 2 });
+  expect(decodePeer(encodePeer(prepare, VERSION_0_6))).toEqual(prepare);
+  expect(encodePeer(prepare, VERSION_0_6 - 1)).toEqual(encodePeer(envelope(withoutIncarnation), VERSION_0_6 - 1));
 });
 
 test('a range of rounds that is reversed or lacks its end is refused', () => {
