@@ -123,7 +123,7 @@ export type PreVote = Of<typeof PreVote>;
 /** Phase 1a, for all rounds from `from` on. The reply is paged, and each page needs its own request. */
 export const Prepare = typed('Prepare', { ballot: Ballot, from: count });
 export type Prepare = Of<typeof Prepare> & {
-  /** The candidate's incarnation number. Servers of 0.5.0 omit it, so it is not in the schema (see protocol/wire/peer.ts). */
+  /** The candidate's incarnation number. It is sent only from protocol version 21 on (`FullPrepare` in protocol/wire/peer.ts). */
   readonly incarnation?: number;
 };
 

@@ -437,8 +437,8 @@ export class Replica {
   /** Phase 1a. Also records that the sender has promised the ballot, since a candidate does so durably before sending Prepare. */
   private onPrepare(from: ServerId, message: Prepare, requestId: RequestId): void {
     const { memory, membership } = this.context;
-    // A delayed Prepare may be from before its sender lost its state. The sender's new incarnation never promised that ballot,
-    // and would conclude from the record that its disk had been rolled back.
+    // Do not record a delayed Prepare from before its sender lost its state. The sender's new incarnation may not have promised
+    // that ballot, and would conclude from the record that its disk had been rolled back.
     const isStale = message.incarnation !== undefined && message.incarnation < this.context.incarnationOf(from);
     if (!isStale) memory.noteVoteSummary(membership.position(from), message.ballot, 0);
     if (this.acceptor.onPrepare(from, message, requestId)) this.election.onPromised(message.ballot);

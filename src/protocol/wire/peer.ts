@@ -307,7 +307,7 @@ export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLo
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
-/** A Prepare with its sender's incarnation number. Requires protocol version 21. The codec converts it from and to a Prepare. */
+/** A Prepare with its sender's incarnation number. From protocol version 21 on, the codec sends a Prepare in this form, and converts it back. */
 const FullPrepare = typed('FullPrepare', { ballot: Ballot, from: count, incarnation: count });
 
 /** Add new messages at the end, because a message's type is encoded as its index. */

@@ -9,6 +9,7 @@
  *   issueTicket, saveHints                    agrees to a membership change, or writes the state that it may otherwise lose in a restart
  *   timeout                                   stops waiting for a silent peer during its startup
  *   Prepare BALLOT, Recover FROM INCARNATION  receives that request
+ *   stale-Prepare BALLOT                      receives that Prepare as one from an earlier incarnation of its sender
  *   reply, delay-reply, late-reply            receives the latest reply, has it delayed, or receives the delayed one
  *   first-reply FROM                          receives again the reply that it got when it first started
  *   Accept, Heartbeat or Values BALLOT ROUND  receives that message

@@ -4,6 +4,12 @@ const acceptsOf = (effects: Parameters<typeof sent>[0]) =>
   sent(effects, 'Accept').map(({ round, value }) => `${round}:${Buffer.from(value).toString() || 'nop'}`);
 
 describe('a candidate in Paxos phase 1', () => {
+  test('sends its incarnation number in each Prepare', () => {
+    const bench = new Bench({ state: { incarnation: 3, vector: [3, 1, 1] } });
+    bench.becomeCandidate();
+    expect(sent(bench.done, 'Prepare').map(({ incarnation }) => incarnation)).toEqual([3, 3]);
+  });
+
   test('sends a Prepare that starts at the first uncommitted round', () => {
     const held = ['a', 'b'].map((text, round) => accepted(round, ballot(1, 2), text));
     const bench = new Bench({ state: { promised: ballot(1, 2), committed: 2 }, accepted: held });

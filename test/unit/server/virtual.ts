@@ -372,8 +372,9 @@ export class VirtualCluster {
     this.sent.set(message.type, (this.sent.get(message.type) ?? 0) + 1);
     if (this.options.loses?.(from, to, message)) return;
     // Encodes and decodes each message, so that servers share no objects.
-    const { logId: own, logClock, tip } = this.core(from);
-    const bytes = this.codec.encodePeer({ from, logId: own, requestId: 0, wallMs: logClock.wallMs, message, tip });
+    const { logId: own, logClock, tip, members } = this.core(from);
+    const sent = { from, logId: own, requestId: 0, wallMs: logClock.wallMs, message, tip };
+    const bytes = this.codec.encodePeer(sent, members.version);
     this.agenda.push(async () => {
       const envelope = this.codec.decodePeer(bytes);
       if ('bad' in envelope) throw new Error(envelope.bad);
