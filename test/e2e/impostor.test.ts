@@ -12,7 +12,9 @@ import { Impostor } from './impostor';
 
 jest.setTimeout(120_000);
 
-/** A long election timeout, so that a new ballot or a late post is the impostor's doing, and not that of a busy machine. */
+/** The time within which a post must be acknowledged, whatever an impostor does. */
+const ACK_MS = 1000;
+/** A long election timeout, so that a new ballot is the impostor's doing, and not that of a busy machine. */
 const ELECTION_TIMEOUT_MS = 3000;
 
 /**
@@ -92,7 +94,7 @@ test("an impostor at a stopped server's addresses is ignored, with any key but t
     // Wait until every running server has connected to both of the impostor's addresses.
     const { pub, rep } = config.servers[away - 1] as { pub: string; rep: string };
     await until('all have come', () => [pub, rep].every((address) => (there.met.get(address) ?? 0) >= living.length));
-    expect([guise, (await postedIn(client, guise)) < ELECTION_TIMEOUT_MS]).toEqual([guise, true]);
+    expect([guise, (await postedIn(client, guise)) < ACK_MS]).toEqual([guise, true]);
     await there.close();
     expect([guise, there.admitted, there.heard]).toEqual([guise, 0, 0]);
   }
