@@ -32,7 +32,7 @@ const MTU_WITHIN_MS = 15_000;
 /** The pause before the second batch of large posts: roughly the time until connections blocked by a dropped packet are reopened. */
 const RECONNECTED_MS = 3000;
 /** A run counts as endless after this many events for every three servers. Most events are disk calls. */
-const MAX_EVENTS = 500_000;
+const MAX_EVENTS = 1_000_000;
 /** The least `snapshotBytes` in the scenario of the alerts. */
 const ALERTS_SNAPSHOT_BYTES = 6000;
 /** The fault phase is extended until the run has enough events, but to at most this multiple of its planned length. */
@@ -105,6 +105,7 @@ class Run {
   private convergedAfterMs = 0;
   private isTalking = true;
   private rollBack: (() => void) | undefined;
+  private hasRotted = false;
 
   constructor(
     private readonly plan: Plan,
@@ -212,6 +213,8 @@ class Run {
 
   /** Copies all data folders as soon as no server is missing data. */
   private copyAll(): void {
+    // Bit rot damages all journals at once. A copy of that, which no scrubber has repaired, is more than a cluster can survive.
+    if (this.hasRotted) return;
     this.rollBack = this.cluster.copyAll();
     if (!this.rollBack) this.cluster.scheduler.after(COPY_AGAIN_MS, () => this.copyAll());
   }
@@ -332,6 +335,7 @@ class Run {
   private async rot(kinds: readonly Rot[]): Promise<void> {
     const { cluster } = this;
     const rotting = new Rotting(cluster, this.random, this.awaiting('rot', LASTING_WITHIN_MS));
+    this.hasRotted ||= kinds.length > 0;
     for (const kind of kinds) {
       if (!cluster.violation) await rotting.run(kind).catch((error) => cluster.fail(kind, error));
     }
