@@ -15,6 +15,7 @@ import {
   resolvesItself,
   Severity,
   SUMMARY_FACTOR,
+  TEST_KEY,
 } from '../values/alerts';
 import { VERSION_0_6 } from '../values/cluster';
 import { DEFAULT_EXPIRY_MINUTES, HOUR_MS, MAX_PAGED, PROMPT_PAGES } from '../values/limits';
@@ -58,6 +59,12 @@ export function severityKey(card: MessageId, severity: Severity): string {
   return `${severity} ${messageKey(card)}`;
 }
 
+/** Whether an alert that resolves itself is over. A snooze ends only a test, because the others stand for real alerts. */
+function isAnswered({ key, isFiring, owner }: TrackedAlert): boolean {
+  if (!resolvesItself(key) || !isFiring || !owner) return false;
+  return key === TEST_KEY || owner.snoozedUntil === undefined;
+}
+
 export const TrackedAlerts = table('trackedAlerts', {
   row: TrackedAlert,
   key: ({ author, room, key }) => alertKey(author, room, key),
@@ -69,7 +76,7 @@ export const TrackedAlerts = table('trackedAlerts', {
     alwaysPaging: (row) => (row.isFiring && !row.owner && row.alwaysPages ? severityKey(row, row.severity) : undefined),
     owned: (row) => row.owner && severityKey(row, row.owner.severity),
     firingWithOwner: ({ author, isFiring, owner }) => (isFiring && owner ? author : undefined),
-    answered: ({ key, isFiring, owner }) => (resolvesItself(key) && isFiring && owner ? 1 : undefined),
+    answered: (row) => (isAnswered(row) ? 1 : undefined),
   },
   bounds: (limits) => ({ rows: MAX_ALERTS.ofAll + MAX_CARDS, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,

@@ -69,12 +69,13 @@ export const MAX_ALERT_CARDS = { ofOne: 400, ofAll: 10_000 } as const;
  */
 export const SUMMARY_FACTOR = 1.25;
 /**
- * The keys of three alerts that no monitor reports: a test alert, the alert about those that were refused during an outage
- * (ADR 104), and the one that stands for all alerts of a webhook that exceed its limits.
+ * The keys of two alerts that no monitor reports: a test alert, and the one that stands for all alerts of a webhook that
+ * exceed its limits.
  */
 export const TEST_KEY = 'synod-test';
-export const GAP_KEY = 'synod-gap';
 export const OVERFLOW_KEY = '';
+/** The beginning of the key of an alert about those that were refused during an outage (ADR 104). */
+export const GAP_KEY_PREFIX = 'synod-gap ';
 /** The key of the alert that says that a heartbeat is missing, or that a job has failed. */
 export const HEARTBEAT_KEY = 'synod-heartbeat';
 /** The key of the alert that stands for the part of a storm that could not be read (ADR 106). */
@@ -84,9 +85,9 @@ export const TRUNCATED_SUFFIX = ' truncated';
 /** The `cardKey` of a report that applies only to alerts which have a row. It carries the resolved alerts of a storm. */
 export const KNOWN_ONLY_KEY = 'synod-known-only';
 
-/** Whether an alert is resolved as soon as somebody owns it, because no monitor will report its end. */
+/** Whether an alert is resolved as soon as somebody acknowledges it, because no monitor will report its end. */
 export function resolvesItself(key: string): boolean {
-  return key === TEST_KEY || key === GAP_KEY || key === UNREAD_KEY;
+  return key === TEST_KEY || key.startsWith(GAP_KEY_PREFIX) || key === UNREAD_KEY;
 }
 
 /** The key of an alert or a card in its table. `author` is a numeric ID, and `room` a room's key. */

@@ -114,9 +114,10 @@ export class Outage {
     return isLasting || alerts.length > 0 || requests > 0;
   }
 
-  /** Whether somebody was rung, and an alert that no server has seen still waits for an answer. */
+  /** Whether somebody was rung for a webhook's alerts, and one that no server has seen still waits for an answer. */
   get isRingingForAlerts(): boolean {
-    return this.record.paged.length > 0 && this.record.alerts.some(isUnanswered);
+    const { paged, toldUpTo, alerts } = this.record;
+    return alerts.some((one) => isUnanswered(one) && paged.some((person) => `${person} ${one.author}` in toldUpTo));
   }
 
   /** Whether this process has rung a person. */
@@ -126,7 +127,7 @@ export class Outage {
 
   /** Records what a monitor has reported. @returns the alerts that the reports have changed or repeated */
   add(webhook: StandbyWebhook, reports: readonly AlertReport[], wallMs: number): readonly RefusedAlert[] {
-    const { author, threshold, snoozedUntil, hasHeartbeat } = webhook;
+    const { author, threshold, hasHeartbeat } = webhook;
     const known = this.alertsOf(author);
     const owned = new Map(webhook.owned.filter(({ until }) => wallMs <= until).map((one) => [one.key, one]));
     return reports.flatMap(({ alerts: events, card, cardKey }) =>
@@ -149,7 +150,7 @@ export class Outage {
         const isNewOutage = isEndLost || (isBack && wallMs - alert.changedAt >= RETURN_MS);
         const isOwned = !isNewOutage && owner !== undefined && isAtLeast(owner.severity, severity);
         const reaches = reachesThreshold(threshold, severity, alwaysPages({ cardKey }));
-        const wouldPage = isFiring && reaches && wallMs >= snoozedUntil && !isOwned;
+        const wouldPage = isFiring && reaches && !isOwned;
         // An alert pages once, however often it is repeated. The one that stands for further alerts cannot tell them apart.
         const isNews =
           alert.revision === 0 ||
@@ -157,7 +158,7 @@ export class Outage {
           (alert.isAnswered ? isNewOutage || !fits : isBack);
         if (wouldPage && isNews)
           Object.assign(alert, { revision: ++this.record.revision, severity, isAnswered: false });
-        // An alert that has resolved, and returns below the threshold or in a maintenance window, must not resume its page.
+        // An alert that has resolved, and returns below the threshold, must not resume its page.
         else if (alert.isAnswered ? isNewOutage : isBack) Object.assign(alert, { revision: 0, isAnswered: false });
         if (isFiring !== alert.isFiring || !isKnown) alert.changedAt = Math.round(wallMs);
         return Object.assign(alert, {
@@ -250,8 +251,9 @@ export class Outage {
     const everybodyOnCall = [...list.ownLevels, ...list.webhooks.flatMap(({ levels }) => levels)];
     const isPaging = !this.record.isAnswered && wallMs >= list.ownSnoozedUntil;
     for (const person of dueIn(OUTAGE, isPaging, everybodyOnCall)) of(person).isOfOutage = true;
-    for (const { author, levels } of list.webhooks) {
-      const alerts = [...this.alertsOf(author).values()].filter(isUnanswered);
+    for (const { author, levels, snoozedUntil } of list.webhooks) {
+      // A maintenance window only delays the page, because the monitor may never report the alert again.
+      const alerts = wallMs < snoozedUntil ? [] : [...this.alertsOf(author).values()].filter(isUnanswered);
       for (const person of dueIn(author, alerts.length > 0, levels))
         of(person).alerts = of(person).alerts.concat(alerts);
     }

@@ -3,6 +3,7 @@
  * (ADR 104). The reports of several gateways are collected for a moment, so that they become one message.
  */
 
+import { sha256 } from '#crypto';
 import { counted, formatDuration, formatUtcMinute } from '../../../lib/format';
 import { count, flag, listOf, type Of, optional, record } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
@@ -15,7 +16,7 @@ import type { Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { alertKey, GAP_KEY } from '../../values/alerts';
+import { alertKey, GAP_KEY_PREFIX } from '../../values/alerts';
 import { maxCardBytes } from '../../values/cards';
 import { MAX_MEMBERS, VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
@@ -173,13 +174,16 @@ function pageForUnanswered(application: Application, gap: Gap, room: Room): void
   const rule = state.table(AlertGroups).get(String(author));
   if ((missed.length === 0 && !isMoreMissed) || !rule) return;
   if (whyUnableToReport(state, author) || refuseOneMoreRoom(state, webhook, room.key)) return;
+  // The key depends on the missed alerts, or the answer to an earlier gap's card would cover new ones unseen.
+  const subject = JSON.stringify([missed.map((one) => one.key).sort(), isMoreMissed && gap.from]);
+  const key = GAP_KEY_PREFIX + sha256(new TextEncoder().encode(subject));
   // Each gap pages, also if the alert about the last one has just been acknowledged.
-  const key = alertKey(author, room.key, GAP_KEY);
-  if (!state.table(TrackedAlerts).get(key)?.isFiring) state.table(TrackedAlerts).delete(key);
+  const trackedKey = alertKey(author, room.key, key);
+  if (!state.table(TrackedAlerts).get(trackedKey)?.isFiring) state.table(TrackedAlerts).delete(trackedKey);
   const title = `Not stored: ${missed[0]?.title ?? 'further alerts'}${missed.length > 1 || isMoreMissed ? ', and more' : ''}`;
   const advice =
     'The chat refused this during an outage, and the monitor has not sent it again. Look at the monitor, and then acknowledge.';
-  const alerts = [{ key: GAP_KEY, state: 'firing', severity: rule.severity, label: '' }] as const;
+  const alerts = [{ key, state: 'firing', severity: rule.severity, label: '' }] as const;
   const card = {
     title: shorten(title, maxCardBytes(state.limits) / 2),
     text: shorten(advice, maxCardBytes(state.limits) / 2),

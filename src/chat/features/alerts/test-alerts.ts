@@ -46,7 +46,7 @@ const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request
 
 export const testAlert = { ...test, since: VERSION_0_6 };
 
-/** The alerts that are to be resolved now, because they resolve themselves and somebody owns them. */
+/** The alerts that are to be resolved now, because they resolve themselves and somebody has answered them. */
 export function answeredAlerts(state: ChatState): readonly TrackedAlert[] {
   const tests = state.table(TrackedAlerts).find('answered', 1);
   return tests.sort((a, b) => a.raised.revision - b.raised.revision);

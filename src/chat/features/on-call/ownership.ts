@@ -91,7 +91,7 @@ export function onFiring(application: Application, alert: Reported, alwaysPages:
   else if (key === OVERFLOW_KEY && known.owner && !known.owner.snoozedUntil)
     takeOwnership(state, [known], { ...known.owner, snoozedUntil: known.owner.at + OVERFLOW_EXPIRY_MS });
   // The monitor may never report this outage again, so its page cannot wait for a report after the acknowledgement's expiry.
-  else if (acknowledged && (outage === 'either' || (known.isFiring && known.mayBeNew)))
+  else if (acknowledged && (outage === 'either' || !known.isFiring || known.mayBeNew))
     tracked.put({
       ...row,
       raised: known.raised,

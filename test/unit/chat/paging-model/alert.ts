@@ -102,7 +102,7 @@ export class Alert {
     const isNewOutage = silentMs >= RETURN_MS;
     if (source) Object.assign(this, { alwaysPages: source.alwaysPages, reportedAt: source.wallMs });
     const doubted = ({ owner }: Possibility) =>
-      owner && !owner.snoozedUntil && (owner.doubtedUntil || Math.abs(silentMs) >= COPY_MS)
+      owner && !owner.snoozedUntil && (!this.isFiring || owner.doubtedUntil || Math.abs(silentMs) >= COPY_MS)
         ? { owner: { ...owner, doubtedUntil: owner.at + expiryMs } }
         : {};
     const severity = this.isFiring && !isNewOutage ? Math.max(this.severity, reported) : reported;

@@ -133,6 +133,8 @@ class Host {
 }
 
 const DOWN = 'page to bob: The chat is down at a.example.org';
+const openAlerts = ({ state }: World) =>
+  runQuery(state, keyFor(BOB), 'open-alerts', {}).map((row) => [row.title, row.state]);
 const textsIn = (room: string, { events }: ReturnType<typeof passInChat>) =>
   events.flatMap((one) => (one.kind === 'message' && one.room.includes(room) ? one.text : []));
 
@@ -278,6 +280,20 @@ describe('an alert that arrives during an outage', () => {
     expect(host.taken()).toEqual([]);
   });
 
+  test("pages when its webhook's maintenance window ends, without another report", async () => {
+    const world = onCall();
+    world.timeMs = jest.now();
+    must(world, ALICE, { type: 'snooze-webhook', nick: 'monitor', minutes: 10 });
+    const host = await Host.inOutage(world);
+    host.press();
+    await host.refuse('database');
+    host.taken();
+    await pass(7 * MINUTE_MS);
+    expect(host.taken()).toEqual([]);
+    await pass(MINUTE_MS);
+    expect(host.taken()).toEqual(['page to bob: Not stored: database']);
+  });
+
   test('in a storm rings six times in an hour, and does not delay the alert of another webhook', async () => {
     const world = onCall();
     must(
@@ -407,6 +423,39 @@ describe('after an outage,', () => {
     must(world, BOB, { type: 'acknowledge', room: 'ops', index: 2 });
     passInChat(world, MINUTE_MS);
     expect(runQuery(world.state, keyFor(BOB), 'alerts', { room: 'ops' })).toEqual([]);
+  });
+
+  test("another outage's refused alert pages on its own card, which an answer to the earlier card does not cover", async () => {
+    const host = await Host.inOutage(undefined, 5000);
+    const { world } = host;
+    await host.refuse('database');
+    await host.recover();
+    host.isServing = false;
+    await pass(5000);
+    await host.refuse('network');
+    expect(pages(world, await host.recover())).toEqual(['bob']);
+    must(world, BOB, { type: 'acknowledge', room: 'ops', index: 2 });
+    passInChat(world, MINUTE_MS);
+    expect(openAlerts(world)).toEqual([['Not stored: network', 'unowned']]);
+  });
+
+  test('a refused alert whose card is snoozed pages again when the snooze ends', async () => {
+    const host = await Host.inOutage(undefined, 5000);
+    const { world } = host;
+    await host.refuse('database');
+    await host.recover();
+    must(world, BOB, { type: 'snooze', room: 'ops', index: 2, minutes: 10, revision: world.state.position });
+    expect(pages(world, passInChat(world, 9 * MINUTE_MS))).toEqual([]);
+    expect(pages(world, passInChat(world, 2 * MINUTE_MS))).toEqual(['bob']);
+  });
+
+  test('an alert that was refused in a maintenance window pages when the window ends', async () => {
+    const world = onCall();
+    must(world, ALICE, { type: 'snooze-webhook', nick: 'monitor', minutes: 10 });
+    const host = await Host.inOutage(world, 5000);
+    await host.refuse('database');
+    expect(pages(world, await host.recover())).toEqual([]);
+    expect(pages(world, passInChat(world, 10 * MINUTE_MS))).toEqual(['bob']);
   });
 
   test('an unanswered alert is listed first and pages, although more minor alerts were refused than the list holds', async () => {
@@ -610,6 +659,18 @@ test('the page for a refused alert is not withdrawn when another host is ready, 
   host.press();
   await pass(MINUTE_MS);
   expect(host.taken()).toEqual(['dismissal to bob', 'all-clear to bob: The chat is back']);
+});
+
+test('an alert that a maintenance window holds back does not delay the all-clear when another host is ready', async () => {
+  const world = onCall();
+  world.timeMs = jest.now();
+  must(world, ALICE, { type: 'snooze-webhook', nick: 'monitor', minutes: 60 });
+  const host = await Host.inOutage(world);
+  await host.refuse('database');
+  host.taken();
+  host.isOtherReady = true;
+  await pass(MINUTE_MS);
+  expect(host.taken()).toContain('all-clear to bob: The chat is back');
 });
 
 test('the link of a page that was sent before a restart still ends its ringing', async () => {
