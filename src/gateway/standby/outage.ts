@@ -127,11 +127,11 @@ export class Outage {
 
   /** Records what a monitor has reported. @returns the alerts that the reports have changed or repeated */
   add(webhook: StandbyWebhook, reports: readonly AlertReport[], wallMs: number): readonly RefusedAlert[] {
-    const { author, threshold, hasHeartbeat } = webhook;
+    const { author, threshold, snoozedUntil, hasHeartbeat } = webhook;
     const known = this.alertsOf(author);
     const owned = new Map(webhook.owned.filter(({ until }) => wallMs <= until).map((one) => [one.key, one]));
     return reports.flatMap(({ alerts: events, card, cardKey }) =>
-      events.flatMap(({ key: reported, state, severity, label }) => {
+      events.flatMap(({ key: reported, state, severity, label, startsAt }) => {
         const fits = known.has(reported) || known.size < MAX_ALERTS.ofOne;
         const isIdle = state === 'resolved' && (!fits || (isRoutineEnd(reported) && !known.has(reported)));
         // A job reports its failure under `HEARTBEAT_KEY`. Any other alert of such a webhook would not have been stored.
@@ -150,7 +150,9 @@ export class Outage {
         const isNewOutage = isEndLost || (isBack && wallMs - alert.changedAt >= RETURN_MS);
         const isOwned = !isNewOutage && owner !== undefined && isAtLeast(owner.severity, severity);
         const reaches = reachesThreshold(threshold, severity, alwaysPages({ cardKey }));
-        const wouldPage = isFiring && reaches && !isOwned;
+        // Alertmanager and Grafana send a refused alert again. Any other must be kept for the end of a maintenance window.
+        const isRepeated = startsAt !== undefined || (alwaysPages({ cardKey }) && !isSentOnce({ cardKey }));
+        const wouldPage = isFiring && reaches && !isOwned && !(isRepeated && wallMs < snoozedUntil);
         // An alert pages once, however often it is repeated. The one that stands for further alerts cannot tell them apart.
         const isNews =
           alert.revision === 0 ||
@@ -158,7 +160,7 @@ export class Outage {
           (alert.isAnswered ? isNewOutage || !fits : isBack);
         if (wouldPage && isNews)
           Object.assign(alert, { revision: ++this.record.revision, severity, isAnswered: false });
-        // An alert that has resolved, and returns below the threshold, must not resume its page.
+        // An alert that has resolved, and returns without a reason to page, must not resume its page.
         else if (alert.isAnswered ? isNewOutage : isBack) Object.assign(alert, { revision: 0, isAnswered: false });
         if (isFiring !== alert.isFiring || !isKnown) alert.changedAt = Math.round(wallMs);
         return Object.assign(alert, {
@@ -252,7 +254,6 @@ export class Outage {
     const isPaging = !this.record.isAnswered && wallMs >= list.ownSnoozedUntil;
     for (const person of dueIn(OUTAGE, isPaging, everybodyOnCall)) of(person).isOfOutage = true;
     for (const { author, levels, snoozedUntil } of list.webhooks) {
-      // A maintenance window only delays the page, because the monitor may never report the alert again.
       const alerts = wallMs < snoozedUntil ? [] : [...this.alertsOf(author).values()].filter(isUnanswered);
       for (const person of dueIn(author, alerts.length > 0, levels))
         of(person).alerts = of(person).alerts.concat(alerts);

@@ -25,6 +25,8 @@ import { NOTICE_SENDER_NICK } from '../../values/names';
 import { GAP_REPORT, type GapAlert, HostName, MAX_GAP_ALERTS } from '../../values/standby';
 import { shorten } from '../../values/text';
 import { whyUnableToReport } from '../on-call/coverage';
+import { onFiring } from '../on-call/ownership';
+import { reviewAlerts } from '../on-call/responses';
 import { standbyList } from '../on-call/standby-list';
 import { applyReport, refuseOneMoreRoom } from './reports';
 
@@ -155,6 +157,7 @@ function postGap(application: Application): void {
     const text = shorten([head, ...lists].join('\n\n'), state.limits.textBytes);
     application.addEvent(room, withoutCommand(NOTICE_SENDER_NICK), { kind: 'message', text, bot: true });
     for (const gap of own) pageForUnanswered(application, gap, room);
+    for (const gap of own) recordOwned(application, gap, room);
   }
   const requests = reports.find(({ author }) => author === 0)?.total ?? 0;
   const alerts = reports.reduce((sum, { author, total }) => sum + (author > 0 ? total : 0), 0);
@@ -189,6 +192,17 @@ function pageForUnanswered(application: Application, gap: Gap, room: Room): void
     text: shorten(advice, maxCardBytes(state.limits) / 2),
   };
   applyReport(application, withoutCommand(webhook.nick, author), room.key, { alerts, card, urgent: false });
+}
+
+/** Records the refused reports of owned alerts. Each may have been a new outage, which pages when the acknowledgement expires. */
+function recordOwned(application: Application, gap: Gap, room: Room): void {
+  const { state } = application;
+  const quiet = gap.refused.filter((one) => one.isFiring && !one.isUnanswered && !hasArrived(state, gap, room, one));
+  const owned = quiet
+    .flatMap(({ key }) => state.table(TrackedAlerts).get(alertKey(gap.author, room.key, key)) ?? [])
+    .filter(({ isFiring, owner }) => isFiring && owner);
+  for (const alert of owned) onFiring(application, alert, alert.alwaysPages, 'either');
+  reviewAlerts(application, owned);
 }
 
 export const gaps = feature({

@@ -29,9 +29,10 @@ import {
   MAX_ALERTS,
   OVERFLOW_KEY,
   RETURN_MS,
-  resolvesItself,
   SUMMARY_FACTOR,
+  TEST_KEY,
   textOfReport,
+  UNREAD_KEY,
 } from '../../values/alerts';
 import { movedMentions } from '../../values/cards';
 import { VERSION_0_6 } from '../../values/cluster';
@@ -431,7 +432,7 @@ class ReportReader {
     const isFull = cards.size >= shareOfAll(state, author.number, MAX_ALERT_CARDS);
     if (isFull || usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne) return false;
     // On the summary card, a test alert would wait for that card's next page, and acknowledging it would cover real alerts.
-    if (resolvesItself(cardKey) && state.isEnabled(VERSION_0_6)) return true;
+    if ([TEST_KEY, UNREAD_KEY].includes(cardKey) && state.isEnabled(VERSION_0_6)) return true;
     const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }

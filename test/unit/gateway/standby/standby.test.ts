@@ -1,6 +1,6 @@
 /** Tests when a gateway pages by itself, with a real chat state behind its list and its reports (ADR 104). */
 import type { Command } from '../../../../src/chat/api/commands';
-import { type AlertEvent, MAX_ALERTS } from '../../../../src/chat/values/alerts';
+import { type AlertEvent, GAP_KEY_PREFIX, MAX_ALERTS } from '../../../../src/chat/values/alerts';
 import { hashOfCode, lookupIdOf } from '../../../../src/chat/values/codes';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/chat/values/limits';
 import { MAX_GAP_ALERTS, type StandbyLink } from '../../../../src/chat/values/standby';
@@ -451,11 +451,35 @@ describe('after an outage,', () => {
 
   test('an alert that was refused in a maintenance window pages when the window ends', async () => {
     const world = onCall();
+    world.timeMs = jest.now();
     must(world, ALICE, { type: 'snooze-webhook', nick: 'monitor', minutes: 10 });
     const host = await Host.inOutage(world, 5000);
     await host.refuse('database');
     expect(pages(world, await host.recover())).toEqual([]);
     expect(pages(world, passInChat(world, 10 * MINUTE_MS))).toEqual(['bob']);
+  });
+
+  test('an alert of Alertmanager that was refused in a maintenance window pages nobody, because it will be sent again', async () => {
+    const world = onCall();
+    world.timeMs = jest.now();
+    must(world, ALICE, { type: 'snooze-webhook', nick: 'monitor', minutes: 10 });
+    const host = await Host.inOutage(world, 5000);
+    await host.refuse('database', { startsAt: jest.now() });
+    await host.recover();
+    expect(pages(world, passInChat(world, 10 * MINUTE_MS))).toEqual([]);
+  });
+
+  test('an acknowledged alert whose end and return were refused pages when the acknowledgement expires', async () => {
+    const world = onCall();
+    world.timeMs = jest.now();
+    fire(world, { key: 'database', severity: 'critical' });
+    must(world, BOB, { type: 'acknowledge', room: 'ops', index: 1 });
+    const host = await Host.inOutage(world, 5000);
+    await host.refuse('database', { state: 'resolved' });
+    await host.refuse('database');
+    expect(pages(world, await host.recover())).toEqual([]);
+    expect(pages(world, passInChat(world, 4 * HOUR_MS - 2 * MINUTE_MS))).toEqual([]);
+    expect(pages(world, passInChat(world, 2 * MINUTE_MS))).toEqual(['bob']);
   });
 
   test('an unanswered alert is listed first and pages, although more minor alerts were refused than the list holds', async () => {
@@ -500,6 +524,12 @@ describe('after an outage,', () => {
     host.request('database')?.(true);
     expect((await host.recover()).events).toEqual([]);
   });
+});
+
+test("a sender cannot exceed its 50 cards in ten minutes with keys like those of a gap's alert", () => {
+  const world = onCall();
+  for (let at = 0; at < 60; at += 1) fire(world, { key: `${GAP_KEY_PREFIX}${at}`, severity: 'critical' });
+  expect(openAlerts(world)).toHaveLength(51);
 });
 
 describe('after a host was switched off,', () => {
