@@ -134,7 +134,7 @@ class Host {
 
 const DOWN = 'page to bob: The chat is down at a.example.org';
 const openAlerts = ({ state }: World) =>
-  runQuery(state, keyFor(BOB), 'open-alerts', {}).map((row) => [row.title, row.state]);
+  runQuery(state, keyFor(BOB), 'open-alerts', {})?.map((row) => [row.title, row.state]);
 const textsIn = (room: string, { events }: ReturnType<typeof passInChat>) =>
   events.flatMap((one) => (one.kind === 'message' && one.room.includes(room) ? one.text : []));
 
