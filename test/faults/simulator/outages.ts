@@ -57,6 +57,8 @@ export class Outages {
   private readonly ofOutbox: Arrival[] = [];
   /** The messages about gaps in the webhook's room. */
   private readonly gapMessages: string[] = [];
+  /** A gateway that is killed before it has saved its count of refused requests reports only the alerts, and not the gap. */
+  private readonly listsOfRefused: string[] = [];
   /** The critical alerts that got 503, and that no page has named whose link was used. */
   private readonly refused = new Set<string>();
   private alerts = 0;
@@ -75,8 +77,10 @@ export class Outages {
     this.services = Object.fromEntries(services);
     this.hosts = cluster.gateways.map((_, at) => new StandbyHost(cluster, at, this.services));
     cluster.checks.onRound = (events) => {
-      for (const { room, text = '' } of events)
-        if (room === ALERTS_ROOM && text.startsWith('The chat is back')) this.gapMessages.push(text);
+      for (const { text = '' } of events.filter(({ room }) => room === ALERTS_ROOM)) {
+        if (text.startsWith('The chat is back')) this.gapMessages.push(text);
+        if (text.includes('Refused alerts of')) this.listsOfRefused.push(text);
+      }
     };
     for (const [at, nick] of [FIRST_ADMIN.nick, ON_CALL, 'bob'].entries()) {
       const login = { nick, device: 'phone', history: 0 };
@@ -269,7 +273,7 @@ export class Outages {
     const firing = () => cluster.checks.chat.table(Alerts).rows();
     const missed = [...refused].filter((title) => !firing().some(({ key }) => key === title));
     for (const title of missed) {
-      const isListed = () => this.gapMessages.some((text) => text.includes(title));
+      const isListed = () => this.listsOfRefused.some((text) => text.includes(title));
       await this.expect(`a message that lists ${title}`, REPORTED_MS, isListed);
     }
     const isPaging = () => this.ringing().some((one) => !isOfStandby(one) && textOf(one).includes('Not stored'));
