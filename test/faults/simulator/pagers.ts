@@ -386,7 +386,9 @@ export class Pagers {
     const { gateways, checks, servers } = this.cluster;
     const time = servers[0]?.process?.clock.wallMs() ?? 0;
     const pagers = checks.chat.table(PagerRows).rows();
-    if (pagers.some(({ method }) => (methodNumbered(checks.chat, method)?.method.retryAt ?? 0) > time)) return false;
+    const methods = pagers.flatMap(({ method }) => methodNumbered(checks.chat, method)?.method ?? []);
+    // The backoff of an empty queue delays nothing, because the next page clears it. It can last long if the clocks were set back.
+    if (methods.some(({ notifications, retryAt }) => notifications.length > 0 && retryAt > time)) return false;
     return gateways.every((gateway) => {
       const { connection, inFlight, monitors } = (this.gateways.get(gateway) as { sender: Sender }).sender;
       const isPausing = [...monitors.values()].some(({ pauseMs }) => pauseMs > 0);
