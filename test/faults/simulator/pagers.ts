@@ -175,7 +175,7 @@ export class Pagers {
       cluster.startServer(slot);
     }
     await this.until(() => cluster.checks.version >= VERSION_0_6, cluster.nowMs + RECOVERED_MS);
-    await this.recover('the upgrade', () => CHANNEL_NAMES.every((channel) => this.senderOf(channel)));
+    await this.recover('the upgrade');
     await this.acknowledgeAll();
   }
 
@@ -378,7 +378,9 @@ export class Pagers {
     const { servers, balancers, gateways } = this.cluster;
     const isAwake = () => [...servers, ...balancers, ...gateways].every(({ process }) => !process?.isPaused);
     for (const service of Object.values(this.services)) service.repair();
-    await this.settle(after, RECOVERED_MS, () => isAwake() && isReady() && this.isIdle());
+    // A gateway that has just died remains a channel's sender until its server notices that.
+    const hasSenders = () => CHANNEL_NAMES.every((channel) => this.senderOf(channel));
+    await this.settle(after, RECOVERED_MS, () => isAwake() && isReady() && hasSenders() && this.isIdle());
   }
 
   /** Whether every gateway is connected, has no attempt in flight, and pauses no channel, and no pager waits for a retry. */
