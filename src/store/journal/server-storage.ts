@@ -169,7 +169,8 @@ export async function openDisk(disk: Disk, options: StorageOptions, lock?: Folde
   const { identity, place } = options;
   const state = await examineFolder(disk, place, identity);
   try {
-    if (state === 'new') await writeOwner(disk, place, identity, 'creating');
+    // The previous process may have died before it synced owner.json, which must be durable before anything else is created.
+    if (state !== 'ready') await writeOwner(disk, place, identity, 'creating');
     // Create the subfolders on every start, because any of them may have been lost.
     for (const folder of [JOURNAL, ...KINDS]) await disk.makeFolder(folder);
     if (state !== 'ready') {

@@ -35,6 +35,10 @@ test('a Prepare that arrives after its sender was wiped and has recovered does n
   expect((await simulate(planOf(911_613))).violation).toBeUndefined();
 });
 
+test('a server that is killed while it creates its data folder, and then loses power, starts again', async () => {
+  expect((await simulate(planOf(931_863))).violation).toBeUndefined();
+});
+
 test.each([4, 11])("posts are still committed while one host's links drop large packets (seed %i)", async (seed) => {
   const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
   expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
