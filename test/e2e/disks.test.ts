@@ -140,7 +140,8 @@ const FAILURES = [
   ['there is no space', 'ENOSPC'],
 ] as const;
 
-const SLOW_SYNC_MS = 200;
+/** Far longer than a post takes on a busy machine, so that many posts fit into one sync there too. */
+const SLOW_SYNC_MS = 2000;
 
 describe('disk faults in one cluster', () => {
   let disks: readonly FaultyDisk[];
