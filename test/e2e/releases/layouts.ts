@@ -1,19 +1,21 @@
 /**
- * Describes the stored layout of every command, event, table and refusal, and the numbers of the network's messages,
- * so that a test can detect incompatible changes. The data folders that were
- * recorded from earlier releases are not enough for that, because they contain only some of the types.
+ * Describes the number and layout of everything that is stored or sent: commands, events, tables, refusals, queries and messages.
+ * Numbers are positions in lists, so a deleted entry would silently renumber the later ones. The data folders that were recorded
+ * from releases are not enough to notice that, because they contain only some of the types.
  */
 import { Entry } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
+import { QueryCall, QueryResult } from '../../../src/chat/api/queries';
 import { numbered } from '../../../src/chat/rules/feature';
 import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
 import { REFUSAL_TEXTS } from '../../../src/chat/values/refusal-texts';
 import type { Schema } from '../../../src/lib/schema';
 import { ClientRequest, ServerMessage } from '../../../src/protocol/wire/client';
 import { FromClient, FromServer, ToClient, ToServer } from '../../../src/protocol/wire/frames';
-import { PeerMessage } from '../../../src/protocol/wire/peer';
+import { PeerEnvelope, PeerMessage } from '../../../src/protocol/wire/peer';
 
 const MESSAGES = { ClientRequest, ServerMessage, PeerMessage, FromClient, ToClient, FromServer, ToServer };
+const QUERIES = { QueryCall, QueryResult };
 
 /** Each table, and each member of a union or an enumeration, has its own line. So appending one changes no other line. */
 export function storedLayouts(): readonly string[] {
@@ -51,10 +53,14 @@ export function storedLayouts(): readonly string[] {
   for (const [number, kind] of kinds) lines.add(`event ${number}: ${kind}`);
   // A session stores its refusal by the name of the reason.
   for (const reason of Object.values(REFUSAL_TEXTS).flatMap(Object.keys)) lines.add(`refusal ${reason}`);
-  // Versions talk to each other during an upgrade. A message may gain fields at its end, so only its number is listed.
-  for (const [name, { holds }] of Object.entries(MESSAGES))
+  // Two releases talk to each other during an upgrade.
+  add('envelope', PeerEnvelope);
+  for (const [name, schema] of Object.entries({ ...MESSAGES, ...QUERIES })) {
+    describe(name, schema);
+    const { holds } = 'inner' in schema.holds ? schema.holds.inner : schema;
     if (holds.kind === 'union')
       for (const [at, member] of holds.members.entries())
         lines.add(`${name} ${holds.numbers[at]}: ${'type' in member && member.type}`);
+  }
   return [...lines];
 }
