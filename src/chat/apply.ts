@@ -24,7 +24,7 @@ import { applyDiskEvent } from './features/alerts/disk-events';
 import { applyAnnounce, applyBackupReport, recordBackup } from './features/alerts/health-notices';
 import { isHeartbeat, takeHeartbeat } from './features/alerts/heartbeats';
 import { watchDeletion } from './features/alerts/open-work';
-import { switchPagingRules } from './features/alerts/paging-of-0.5';
+import { switchPagingRules } from './features/alerts/paging-of-format-21';
 import { markEarlierAdmins } from './features/credentials/grants';
 import { applyChunk } from './features/files/uploads';
 import { applyMessages } from './features/messages/messages';
@@ -48,7 +48,7 @@ import { isBot } from './state/people';
 import { type EditableSession, type Session, serverOf } from './state/sessions';
 import type { ChatState } from './state/state';
 import { applyExpireMessages, applySweep } from './sweep';
-import { VERSION_0_6, withChange, withVersion } from './values/cluster';
+import { formatOf, withChange, withVersion } from './values/cluster';
 import type { Outcome } from './values/events';
 import { HOST_ADMIN } from './values/ids';
 import { hasLogId } from './values/log-id';
@@ -74,7 +74,7 @@ export function applyBatch(application: Application, batch: Batch): void {
     if (!hadAdmin && state.hasAdmin) cancelRescueLinks(application);
     // Check after every entry, not only `version` entries: the log ID of a restored log can also raise the protocol
     // version.
-    const hasSwitched = version > 0 && state.cluster.version > version && state.isEnabled(VERSION_0_6);
+    const hasSwitched = version > 0 && state.cluster.version > version && state.isPastFormat(21);
     if (hasSwitched) onVersionSwitch(application, version);
     erases ||= hasSwitched || entry.type === 'erase';
   }
@@ -88,11 +88,11 @@ export function applyBatch(application: Application, batch: Batch): void {
 function onVersionSwitch(application: Application, from: number): void {
   const { state } = application;
   state.unerased.hasCopies = true;
-  if (from >= VERSION_0_6) return;
+  if (formatOf(from) > 21) return;
   markEarlierAdmins(state);
   switchPagingRules(application);
   endEarlierExports(state);
-  // Version 0.5.0 did not delete the e-mail addresses of invited people when it erased them, so delete those now.
+  // Format 21 kept the e-mail addresses of invited people who were erased, so delete those now.
   if (state.table(ErasedPeople).size > 0) eraseInviteeAddresses(state);
 }
 
@@ -381,7 +381,7 @@ function applyCommand(
     return refusal;
   };
   const runWatched = (one: PlainCommand): Result => {
-    const finish = state.isEnabled(VERSION_0_6) ? watchPaging(request, one.type) : undefined;
+    const finish = state.isPastFormat(21) ? watchPaging(request, one.type) : undefined;
     const refusal = run(one);
     if (!refusal) finish?.();
     return refusal;

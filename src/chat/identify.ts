@@ -10,7 +10,6 @@ import { type Credential, isLink } from './state/credentials';
 import type { Person } from './state/people';
 import type { ChatState } from './state/state';
 import type { AccessRules } from './values/access-rules';
-import { VERSION_0_6 } from './values/cluster';
 import { hashOfKey } from './values/codes';
 import { comparableName } from './values/display-names';
 import { fold } from './values/names';
@@ -73,7 +72,7 @@ function sourceOf(state: ChatState, { code, isPasskey = false }: Open): Credenti
  * token to capture their login. So a login that asks for a nick, as every person's login does, never matches a token.
  */
 function tokenMadeWithKey(state: ChatState, open: Open): Credential | undefined {
-  if (open.nick !== '' || !state.isEnabled(VERSION_0_6)) return undefined;
+  if (open.nick !== '' || !state.isPastFormat(21)) return undefined;
   const row = sourceOf(state, { ...open, code: hashOfKey(open.key) });
   return row?.kind === 'token' ? row : undefined;
 }

@@ -37,7 +37,7 @@ export const TABLES: readonly TableDeclaration[] = [
   LastCredential,
   ...ERASURE_TABLES,
   ...FEATURES.flatMap(({ tables }) => tables),
-].sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
+].sort((a, b) => (a.firstFormat ?? 0) - (b.firstFormat ?? 0));
 
 /** The head of a snapshot: all of the state except the tables. */
 export const ChatFacts = record({
@@ -66,7 +66,7 @@ export interface ChatImage {
 }
 
 /** How many lists every snapshot has. Later ones are omitted while empty, so that older servers can read the snapshot. */
-const FIRST_LISTS = TABLES.filter(({ since }) => since === undefined).length;
+const FIRST_LISTS = TABLES.filter(({ firstFormat }) => firstFormat === undefined).length;
 
 /**
  * One piece of a snapshot. The first is `[0, version, header, item count of each list]`. The following ones are `[chunk number,

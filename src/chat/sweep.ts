@@ -14,7 +14,6 @@ import type { Now } from './rules/feature';
 import { dueFloor, isExpired, type Mark, retentionOf } from './state/retention';
 import { isAbandoned } from './state/rooms';
 import type { ChatState } from './state/state';
-import { VERSION_0_5 } from './values/cluster';
 
 /**
  * The maximum number of rooms in which one sweep deletes expired history. If more are due, the next sweep follows at
@@ -57,7 +56,7 @@ export function applySweep(application: Application): void {
     const floor = dueFloor(room, retentionOf(state, room), monotonicTime);
     if (!floor) continue;
     const isSpent = expiring === MAX_EXPIRING_ROOMS || (expiring > 0 && application.work.isSpent);
-    if (isSpent && state.isEnabled(VERSION_0_5)) {
+    if (isSpent && state.isPastFormat(20)) {
       application.cleanUp = 'partial';
       return;
     }

@@ -23,6 +23,10 @@ const MAX_ADDED_FIELDS = 19;
 /** All empty lists that are read share this one, to save memory. */
 const NO_ITEMS = Object.freeze([]);
 
+/** Takes the place of a deleted entry in a list whose positions are wire numbers, so that the later entries keep theirs. */
+export const RETIRED = Symbol('retired');
+export type Retired = typeof RETIRED;
+
 /** A row or JSON object does not match its schema. The message names the field and is safe to print. */
 export class SchemaError extends Error {
   override readonly name = 'SchemaError';
@@ -220,16 +224,16 @@ function readBytes(value: unknown, name: string): Uint8Array {
   return value.length < MIN_VIEWED ? Uint8Array.prototype.slice.call(value) : value;
 }
 
-/** An enum of strings. A value is serialized as its index in `names`, so add new names at the end. */
-export function oneOf<const Name extends string>(names: readonly Name[]): Schema<Name> {
+/** An enum of strings. A value is serialized as its index in `names`, so add new names at the end, and replace a deleted one with `RETIRED`. */
+export function oneOf<const Name extends string>(names: readonly (Name | Retired)[]): Schema<Name> {
   return {
     width: 1,
-    holds: { kind: 'one of', names },
+    holds: { kind: 'one of', names: names.filter((name) => name !== RETIRED) },
     write: (value, row) => void row.push(names.indexOf(value)),
     read: (row, at, name) => {
       const place = row[at];
       const found = isCount(place) ? names[place] : undefined;
-      if (found === undefined) throw new SchemaError(`${name}: unknown kind`);
+      if (typeof found !== 'string') throw new SchemaError(`${name}: unknown kind`);
       return found;
     },
   };
@@ -342,12 +346,14 @@ function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: str
 
 /**
  * A union of records, discriminated by `type`. A value is serialized as one array: the index of its schema in the union, then its
- * fields. So add new members at the end.
+ * fields. So add new members at the end, and replace a deleted one with `RETIRED`.
  */
-export function union<const Members extends readonly TypedSchema<{ readonly type: string }>[]>(
+export function union<const Members extends readonly (TypedSchema<{ readonly type: string }> | Retired)[]>(
   ...members: Members
-): Schema<Of<Members[number]>> & { readonly members: Members } {
-  return { ...numberedUnion<Members[number]>(new Map(members.entries())), members };
+) {
+  type Member = Exclude<Members[number], Retired>;
+  const inUse = [...members.entries()].filter((entry): entry is [number, Member] => entry[1] !== RETIRED);
+  return numberedUnion(new Map(inUse));
 }
 
 /** Like `union`, but with an explicit tag number for each member instead of its index. */

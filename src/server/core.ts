@@ -559,7 +559,7 @@ export class ServerCore {
   }
 
   /** This is not part of `figures`, which anybody can cause to be collected with a request to `/readyz`. */
-  pagingHealth(): PagingHealth | undefined {
+  pagingHealth(): PagingHealth {
     return this.pagingHealthCache.read(this.context.chat, this.nowMs(), this.logClock.now.monotonicTime);
   }
 

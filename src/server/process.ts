@@ -23,7 +23,7 @@ import type {
 } from '../protocol/transport/transport';
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
-import { decodeToServer } from '../protocol/wire/frames';
+import { decodeToServer, OLDEST_VERSION } from '../protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope, paddingOf, type ServerStatus } from '../protocol/wire/peer';
 import { loadStored, type StoredServer } from '../store/data-folder/load';
 import { HistoryError } from '../store/history/bytes';
@@ -81,8 +81,7 @@ export interface RunningServer {
   readonly failed: Promise<ExitError>;
   hasEnded(): boolean;
   figures(): ServerFigures;
-  /** Undefined until all servers are upgraded to 0.6. */
-  pagingHealth(): PagingHealth | undefined;
+  pagingHealth(): PagingHealth;
   /** Proposes an entry once; it may be lost. */
   propose(entry: Entry): void;
   /** Applies a changed server list: connects to new peers and disconnects from removed ones. Stops this server if it is not listed. */
@@ -202,7 +201,7 @@ class ServerProcess implements RunningServer {
     return { ...figures, status: { ...figures.status, balancers, ...measured?.() } };
   }
 
-  pagingHealth(): PagingHealth | undefined {
+  pagingHealth(): PagingHealth {
     return this.core.pagingHealth();
   }
 
@@ -307,7 +306,7 @@ class ServerProcess implements RunningServer {
           .then((isValid) => this.perform(this.core.onVerified(effect.login, isValid === true)));
         break;
       case 'raiseFormat':
-        storage.raiseFormat().catch((error) => this.onDiskFailure(error));
+        storage.raiseFormat(effect.format).catch((error) => this.onDiskFailure(error));
         break;
       case 'broadcast':
         this.publisher.publish(this.encode(effect.message, this.core.members.maxVersion));
@@ -389,8 +388,11 @@ class ServerProcess implements RunningServer {
     const drop = (why: string) => this.onBadInput(`${requestId === undefined ? 'PUB' : 'REP'} of server ${from}`, why);
     if ('bad' in envelope) return drop(envelope.bad);
     if (envelope.from !== from) return drop(`it claims to be server ${envelope.from}`);
-    if (requestId === undefined) this.core.members.onPeerVersion(from, envelope.requestId);
-    else if (envelope.requestId !== requestId) return drop('it answers another request');
+    if (requestId === undefined) {
+      const version = envelope.requestId;
+      if (version < OLDEST_VERSION) return drop(`it supports only protocol version ${version}; upgrade it too`);
+      this.core.members.onPeerVersion(from, version);
+    } else if (envelope.requestId !== requestId) return drop('it answers another request');
     this.toCore(envelope);
   }
 
@@ -447,14 +449,13 @@ class ServerProcess implements RunningServer {
       case 'MembersRequest':
         if (request.change) this.perform(this.core.proposeChange(request.change));
         return { type: 'MembersReply', report: this.core.memberReport() };
-      case 'HealthRequest':
       case 'FullHealthRequest': {
         if (request.report) this.perform(this.core.proposeBackupReport(request.report));
         const { incidents, backups } = this.core.figures();
-        return { type: request.type === 'HealthRequest' ? 'HealthReply' : 'FullHealthReply', incidents, backups };
+        return { type: 'FullHealthReply', incidents, backups };
       }
       case 'CoverageRequest': {
-        const { gaps = [], channels = [], watchdogFailures = [] } = this.pagingHealth() ?? {};
+        const { gaps, channels, watchdogFailures } = this.pagingHealth();
         return { type: 'CoverageReply', gaps, channels, watchdogFailures };
       }
       case 'RescueRequest':

@@ -48,7 +48,7 @@ export interface ChatModel {
   readonly watchedRooms?: readonly number[];
   /** The current room's cards that have firing alerts, the most severe first. */
   readonly openAlerts: readonly OpenAlert[];
-  /** The user's rooms that have firing alerts. It stays empty on a server of 0.5.0. */
+  /** The user's rooms that have firing alerts. */
   readonly alertRooms: RowsOf<'alert-rooms'>;
   /** The chat's name and icon, once a server has sent them. */
   readonly branding?: BrandingRow | undefined;

@@ -169,7 +169,7 @@ function onResponse(model: ChatModel, purpose: Purpose, event: ClientEvent): Upd
     case 'groups':
       return noEffects(event.type === 'answer' && event.what === 'groups' ? { ...model, groups: event.rows } : model);
     case 'coverage':
-      // The user has not asked for it, so say nothing if no webhook is affected, or if the servers are not upgraded yet.
+      // The user has not asked for it, so say nothing if no webhook is affected.
       return noEffects(event.type === 'answer' && event.rows.length > 0 ? onAnswer(model, event) : model);
     case 'schedule':
       return event.type === 'answer' && event.what === 'on-call'

@@ -130,12 +130,25 @@ test.each([
   mkdirSync(at('home/server-3'), { recursive: true });
   const withFormat = (found: number, ...options: string[]) => {
     writeFileSync(at('home/server-3/owner.json'), JSON.stringify({ format: found }));
-    return deploy(`*is-active*) exit 3;; ${checking('owner.json')}`, 'mine', ...options);
+    return deploy(`${checking('owner.json')} *is-active*) exit 3;;`, 'mine', ...options);
   };
   const { status, stderr, log } = withFormat(format, '--upgrade');
   expect([status, stderr]).toEqual([1, expect.stringContaining(why)]);
   expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
   expect(withFormat(format < FORMAT ? OLDEST_FORMAT : FORMAT).status).toBe(0);
+});
+
+test.each([
+  [FORMAT - 2, 'active', 1],
+  [FORMAT - 2, 'inactive', 0],
+  [FORMAT - 1, 'active', 0],
+])('an upgrade of a host with data of format %i whose service is %s ends with %i', (format, state, expected) => {
+  mkdirSync(at('home/server-3'), { recursive: true });
+  writeFileSync(at('home/server-3/owner.json'), JSON.stringify({ format }));
+  const withState = `sed 's,systemctl is-active synod,[ ${state} = active ],' | sh`;
+  const { status, stderr } = deploy(checking('owner.json').replace('| sh', `| ${withState}`), 'mine', '--upgrade');
+  const advice = 'c.example.org: runs a version of Synod that cannot work beside this one; run systemctl stop synod';
+  expect([status, stderr.includes(advice)]).toEqual([expected, expected === 1]);
 });
 
 test("a deploy replaces a host's damaged public.json, and does not take that host for another cluster's", () => {

@@ -1,5 +1,5 @@
 /**
- * Tests token logins (ADR 97): what an attacker who controls the chat's former address can obtain, and compatibility with release 0.5.0.
+ * Tests token logins (ADR 97): what an attacker who controls the chat's former address can obtain, and compatibility with the previous release.
  */
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
@@ -9,6 +9,8 @@ import { Cluster, synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
 import { filesWith } from '../support/harness/files';
 import { freePorts } from '../support/harness/ports';
+import { openSession } from '../support/harness/session';
+import { personKey } from '../support/people';
 import { installRelease } from './releases/program';
 
 let cluster: Cluster;
@@ -24,6 +26,7 @@ beforeEach(async () => {
   port = await freePorts(3);
   oldBin = installRelease(cluster.folder).bin;
   cluster.configure((written) => Object.assign(written, { url: `http://localhost:${port}` }));
+  cluster.configure(({ people }) => Object.assign(people, { firstAdmin: personKey(1) }));
 });
 
 afterEach(async () => {
@@ -45,6 +48,18 @@ async function serve(serverBin: string, gatewayBin: string): Promise<void> {
 async function addBot(nick: string, bin = BIN): Promise<string> {
   const args = ['bot', 'add', nick, '--room', 'lobby', '--config', cluster.config];
   return (await synod(args, '', process.env, bin)).stdout.trim();
+}
+
+/** Registers a token by the hash of its secret, as data format 21 has them. @param other a token from which the addresses are copied */
+async function addBotByHash(nick: string, other: string): Promise<string> {
+  const secret = 'abcdefghjkmnpqrstuvwxyz234';
+  const { session, close } = openSession(cluster.config, 1, { nick: 'ann' });
+  await session.post({ type: 'join', room: 'lobby' });
+  const outcome = await session.post({ type: 'add-bot', nick, room: 'lobby', renew: false, code: hashOfCode(secret) });
+  await session.close();
+  await close();
+  expect(outcome).toMatchObject({ type: 'ack' });
+  return other.replace(secretOf(other), secret);
 }
 
 /** Rewrites a token so that its balancers are unreachable and its URL has this port. */
@@ -76,9 +91,6 @@ test('a token that was never used works before and after an upgrade, whichever r
   const relayed = onlyAt(await addBot('relayed', oldBin), port);
   expect([(await post(direct)).status, await statusOverHttp(http)]).toEqual([0, 200]);
   expect((await post(onlyAt(direct, port))).status).toBe(0);
-  // One combination fails: an unused token, sent through a gateway to a 0.5.0 server. That server needs the token's secret, and a client
-  // never sends the secret through a gateway.
-  expect((await post(relayed)).stderr).toContain('use it once with the HTTP API');
 
   await serve(BIN, oldBin);
   expect((await post(relayed)).status).toBe(0);
@@ -88,7 +100,8 @@ test('a token that was never used works before and after an upgrade, whichever r
 
 test("an attacker who relays a token's first login and poses as an old gateway gets neither the secret nor a session", async () => {
   await serve(BIN, BIN);
-  const tokens = [await addBot('with-key'), await addBot('with-hash', oldBin)];
+  const withKey = await addBot('with-key');
+  const tokens = [withKey, await addBotByHash('with-hash', withKey)];
   const hasHash = (token: string) => filesWith(cluster.folder, hashOfCode(secretOf(token))).length > 0;
   expect(tokens.map(hasHash)).toEqual([false, true]);
   const heard: string[] = [];

@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs';
 import type { Command } from '../../src/chat/api/commands';
-import { NOT_UPGRADED } from '../../src/client/session/posts';
 import { EXIT } from '../../src/lib/exit';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { Cluster, synod } from '../support/harness/cluster';
@@ -22,8 +21,6 @@ import { installRelease } from './releases/program';
 
 const URGENT: Command = { type: 'say', room: 'lobby', text: '@oncall wake up', kind: 'urgent' };
 const MENTION: Command = { ...URGENT, text: '@oncall no hurry', kind: 'message' };
-/** A command that the previous release cannot decode. */
-const NEW_COMMAND: Command = { type: 'recover-since', nick: 'nobody', code: '0'.repeat(32), since: 0 };
 const urgentAlert = (key: string) => alert({ key }, { card: { title: `${key} is down, @sleeper` }, urgent: true });
 
 afterEach(closeAll);
@@ -66,10 +63,6 @@ testWith(
     await cluster.untilServing();
     const [load, { admin, sleeper, pushed }] = await Promise.all([Load.start(cluster, 1), startOnCall(cluster)]);
     const isPushed = (key: string) => pushed.join().includes(`${key} is down`);
-    const expectNewCommandRefused = async () =>
-      expect(
-        await Promise.all([admin.post(NEW_COMMAND), admin.post({ ...MENTION, text: 'still here' })]),
-      ).toMatchObject([{ type: 'error', message: NOT_UPGRADED }, { type: 'ack' }]);
     cluster.bin = next;
     const newer = cluster.client('newer');
     await newer.joined();
@@ -86,14 +79,11 @@ testWith(
       await load.acks(200);
     };
 
-    await expectNewCommandRefused();
     await restart(1, next);
     await restart(2, next);
     expect(await version()).toBe(release.protocol);
     // Wipe server 3 and restart it with the previous release. It must be able to read all data that it fetches from the upgraded servers.
     await restart(3, release.bin, true);
-    // Restarting server 3 has moved the admin's session to an upgraded server, which must refuse the new command too.
-    await expectNewCommandRefused();
     await restart(2, release.bin);
     await restart(3, next);
     expect(await version()).toBe(release.protocol);
@@ -104,8 +94,6 @@ testWith(
     for (const id of cluster.serverIds)
       await cluster.until(() => formatOf(id) === release.format + 1, `a new format at ${id}`);
     expect(await version()).toBe(release.protocol + 1);
-
-    expect(await admin.post(NEW_COMMAND)).toMatchObject({ type: 'error', message: expect.stringContaining('nobody') });
 
     // The gateway and the posting client still run the previous release.
     await admin.post({ type: 'set-group', group: 'oncall', nicks: ['sleeper', 'poster1'] });
@@ -119,19 +107,20 @@ testWith(
       type: 'ack',
     });
 
-    // The previous release pushes the pages of the new rules, and shows a snooze as an acknowledgement.
+    // The gateway of the previous release pushes the pages of the upgraded servers, and its client sees a snooze.
     await admin.post(urgentAlert('database'));
     await until('the second alert is pushed', () => isPushed('database'));
     const index = Number((await admin.query('alerts', { room: 'lobby', key: 'disk' }))?.[0]?.index);
     expect(await sleeper.post({ type: 'snooze', room: 'lobby', index, minutes: 60 })).toMatchObject({ type: 'ack' });
-    await poster.until(
-      (event) => 'state' in event && event.state === 'acknowledged' && 'target' in event && event.target === index,
-      'the snooze',
-    );
+    await poster.until((event) => 'until' in event && 'target' in event && event.target === index, 'the snooze');
 
     await cluster.signal('balancer', 'SIGTERM');
     cluster.startBalancer();
     await load.acks(200);
+    await cluster.signal('gateway', 'SIGTERM');
+    await cluster.startGateway();
+    await admin.post(urgentAlert('queue'));
+    await until('the upgraded gateway pushes an alert', () => isPushed('queue'));
     await load.stop();
     checkTranscripts(load.clients);
     expect(JSON.stringify(poster.events)).not.toContain('"type":"error"');
@@ -148,6 +137,27 @@ testWith(
     expect((await run('verify')).status).toBe(EXIT.ok);
   },
 );
+
+test('a cluster of the previous release that is killed under load starts on this build with every confirmed post', async () => {
+  const cluster = await Cluster.create();
+  closedLater({ close: () => cluster.stop() });
+  cluster.bin = installRelease(cluster.folder).bin;
+  cluster.startAll();
+  await cluster.untilServing();
+  const load = await Load.start(cluster, 2);
+  await load.acks(500);
+  const names = ['balancer', ...cluster.serverIds.map((id) => `server ${id}`)];
+  await Promise.all(names.map((name) => cluster.signal(name, 'SIGKILL')));
+
+  cluster.bin = BIN;
+  cluster.startAll();
+  await load.acks(500);
+  await load.stop();
+  checkTranscripts(load.clients);
+  await cluster.untilEqual();
+  const members = await synod(['members', '--json', '--config', cluster.config]);
+  expect(JSON.parse(members.stdout).version).toBe(PROTOCOL_VERSION);
+});
 
 test('a gateway requests the watchdog although its servers run the previous release', async () => {
   const cluster = await Cluster.create();

@@ -3,13 +3,14 @@
  * feature's `access`.
  */
 
+import { RETIRED } from '../../lib/schema';
 import type { Access } from '../rules/feature';
 import { FEATURES } from './features';
 
 function listedFor(group: keyof Access<string>, part: 'commands' | 'queries' = 'commands'): ReadonlySet<string> {
   return new Set(
     FEATURES.flatMap((feature) => {
-      const names = feature[part].map((one) => ('what' in one ? one.what : one.type));
+      const names = feature[part].flatMap((one) => (one === RETIRED ? [] : 'what' in one ? one.what : one.type));
       return names.filter((name) => feature.access[group]?.some((listed) => listed === name));
     }),
   );

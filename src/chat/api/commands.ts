@@ -40,7 +40,7 @@ import { numbered } from '../rules/feature';
 import { Mark } from '../state/retention';
 import { HANDOVER_PLAN } from '../state/schedules';
 import { AccessRules, SignInRules } from '../values/access-rules';
-import { MAX_MEMBERS, MemberChange, VERSION_0_6 } from '../values/cluster';
+import { MAX_MEMBERS, MemberChange } from '../values/cluster';
 import { seen } from '../values/epochs';
 import { CheckedMessage } from '../values/events';
 import { ID, Name, PersonKey, SessionId, Via } from '../values/ids';
@@ -194,16 +194,15 @@ export function messagesNeededBy({ commands }: Group): readonly WhichMessage[] {
   return commands.flatMap(carriedBy).flatMap((one) => (needsLookup(one) && 'index' in one ? [one] : []));
 }
 
-const SINCE = new Map<string, number | undefined>(
-  GroupCommand.members.map((one) => [one.type, 'since' in one ? one.since : undefined]),
+const DESCRIPTIONS = new Map<string, { readonly type: string; readonly since?: number }>(
+  GroupCommand.members.map((one) => [one.type, one]),
 );
 
 /** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
 export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
-  return commands.flatMap(carriedBy).reduce((needed, one) => {
-    const hasNewValue = one.type === 'set-alert-group' && one.severity === 'default';
-    return Math.max(needed, hasNewValue ? VERSION_0_6 : (SINCE.get(one.type) ?? 0));
-  }, 0);
+  return commands
+    .flatMap(carriedBy)
+    .reduce((needed, { type }) => Math.max(needed, DESCRIPTIONS.get(type)?.since ?? 0), 0);
 }
 
 /**

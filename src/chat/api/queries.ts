@@ -8,6 +8,7 @@ import {
   isCount,
   listOf,
   numberedUnion,
+  type Retired,
   record,
   type Schema,
   SchemaError,
@@ -23,7 +24,7 @@ import { explain, refuse } from '../values/refusals';
 import { GUEST_QUERIES } from './access';
 import { FEATURES } from './features';
 
-type Described = (typeof FEATURES)[number]['queries'][number];
+type Described = Exclude<(typeof FEATURES)[number]['queries'][number], Retired>;
 export type QueryKind = Described['what'];
 export type RowOf<What extends QueryKind> = ValuesOf<Extract<Described, { readonly what: What }>['row']>;
 export type RowsOf<What extends QueryKind> = readonly RowOf<What>[];

@@ -11,7 +11,6 @@ import type { EditableSession, Session } from '../state/sessions';
 import type { ChatState } from '../state/state';
 import type { Actor } from '../values/actor';
 import { keyOfFile } from '../values/attachments';
-import { VERSION_0_5 } from '../values/cluster';
 import type { CheckedMessage, EventRun, Happening, Outcome } from '../values/events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from '../values/ids';
 import { AUDIT_ROOM, isConversation } from '../values/names';
@@ -107,8 +106,8 @@ export class Application implements Applied {
     const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
-    // The rules of 0.4.0 kept direct messages for ever, and so gave them no retention marks.
-    if (state.isEnabled(VERSION_0_5) || !isConversation(room.key))
+    // The rules of format 20 keep direct messages for ever, and so give them no retention marks.
+    if (state.isPastFormat(20) || !isConversation(room.key))
       markBefore(room, retentionOf(state, room), monotonicTime, kind === 'retain');
     state.position += texts.count;
     room.lastPosition = state.position;

@@ -7,7 +7,6 @@ import { count, listOf, type Of, oneOf, record, text } from '../../lib/schema';
 import { maxRoomKeyUnits } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type MessageId, messageKey, table } from '../state/table';
-import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import { DAY_MS, MAX_MENTIONS, MAX_PAGED, MAX_USER_GROUPS, URGENT_PER_HOUR } from '../values/limits';
 
@@ -59,7 +58,7 @@ export const UrgentMessages = table('urgentMessages', {
   sweepDelayMs: () => DAY_MS,
   message: (row) => row,
   deleteOn: { personErased: ['author'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /** Whether the round that was just applied has begun an escalation, or taken its next step. */
@@ -77,7 +76,7 @@ export const UrgentOptOuts = table('urgentOptOuts', {
   key: ({ key }) => key,
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personForgotten: ['key'], personErased: ['key'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /** Whether urgent messages get through a person's pauses, quiet hours and muted rooms. */

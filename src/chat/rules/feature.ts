@@ -4,7 +4,16 @@
  */
 
 import { invariant } from '../../lib/assert';
-import { type Fields, nameOrId, type Typed, type TypedSchema, typed, type ValuesOf } from '../../lib/schema';
+import {
+  type Fields,
+  nameOrId,
+  RETIRED,
+  type Retired,
+  type Typed,
+  type TypedSchema,
+  typed,
+  type ValuesOf,
+} from '../../lib/schema';
 import type { EditableRoom, Room } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import type { TableDeclaration } from '../state/table';
@@ -22,11 +31,14 @@ type None = Record<never, never>;
 /** Size of the range of wire type numbers reserved for each feature. Commands, events and queries are numbered separately. */
 const NUMBERS = 32;
 
-/** Declares a feature. Append new commands, events and queries to their lists: the list index determines the wire number. */
+/**
+ * Declares a feature. Append new commands, events and queries to their lists: the list index determines the wire number. A deleted
+ * query leaves `RETIRED` in its place. Commands and events are never deleted, because stored data contain them.
+ */
 export function feature<const Commands = never, const Events = never, const Queries = never>(parts: {
   readonly commands?: readonly Commands[];
   readonly events?: readonly Events[];
-  readonly queries?: readonly Queries[];
+  readonly queries?: readonly (Queries | Retired)[];
   readonly tables?: readonly TableDeclaration[];
   readonly triggers?: Triggers<ChatState>;
   readonly access?: Access<NoInfer<NameOf<Commands | Queries>>>;
@@ -81,12 +93,13 @@ export interface TimedWork {
 export type Now = Pick<Application, 'time' | 'monotonicTime'>;
 
 /** Numbers the commands, events or queries of all features. One feature can grow without changing the numbers of another. */
-export function numbered<Item>(features: readonly (readonly Item[])[]): ReadonlyMap<number, Item> {
+export function numbered<Item>(features: readonly (readonly (Item | Retired)[])[]): ReadonlyMap<number, Item> {
   invariant(
     features.every(({ length }) => length <= NUMBERS),
     `a feature has more than ${NUMBERS} commands, events or queries`,
   );
-  return new Map(features.flatMap((items, at) => items.map((item, place) => [NUMBERS * at + place, item] as const)));
+  const all = features.flatMap((items, at) => items.map((item, place) => [NUMBERS * at + place, item] as const));
+  return new Map(all.filter((entry): entry is [number, Item] => entry[1] !== RETIRED));
 }
 
 // ---- Commands -----------------------------------------------------------------------------------------------------

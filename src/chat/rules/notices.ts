@@ -2,7 +2,6 @@
 
 import { conversationKey } from '../state/rooms';
 import type { ChatState } from '../state/state';
-import { VERSION_0_5 } from '../values/cluster';
 import { HOST_ADMIN, NOTICE_SENDER, type PersonKey, withoutCommand } from '../values/ids';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import type { StoredDetails } from '../values/notified';
@@ -11,13 +10,13 @@ import { type Application, roomOfKey } from './application';
 
 /**
  * Posts a notice in a person's conversation with themselves, which every kind of client shows.
- * @param sender the nick that the notice appears under. By default `_synod`, which nobody can take; 0.4.0 used `sign-in`
+ * @param sender the nick that the notice appears under. By default `_synod`, which nobody can take; format 20 has `sign-in`
  */
 export function tell(
   application: Application,
   person: PersonKey,
   text: string,
-  sender = application.state.isEnabled(VERSION_0_5) ? NOTICE_SENDER_NICK : 'sign-in',
+  sender = application.state.isPastFormat(20) ? NOTICE_SENDER_NICK : 'sign-in',
   details: Pick<StoredDetails, 'mentions' | 'knownTo'> = {},
 ): void {
   if (person === HOST_ADMIN) return;

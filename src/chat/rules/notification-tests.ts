@@ -6,7 +6,6 @@
 import { count, listOf, record } from '../../lib/schema';
 import type { ChatState } from '../state/state';
 import { table } from '../state/table';
-import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE, TESTS_PER_HOUR } from '../values/limits';
 import { DELIVERY, formatDelivery } from '../values/mail';
@@ -32,7 +31,7 @@ export const NotificationTests = table('notificationTests', {
   key: ({ person }) => person,
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personRemoved: ['key'], personForgotten: ['key'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /** Whether a queued notification is a test that has not been sent yet. */

@@ -15,7 +15,6 @@ import type { ChatState } from '../state/state';
 import { groupNumbered, type UserGroup } from '../state/user-groups';
 import { type Actor, asPerson } from '../values/actor';
 import { reachesThreshold, type Severity, severityOfThreshold, type Threshold } from '../values/alerts';
-import { VERSION_0_6 } from '../values/cluster';
 import { NOTICE_SENDER_NICK } from '../values/names';
 import { type Refusal, refuse } from '../values/refusals';
 import type { Application } from './application';
@@ -40,7 +39,7 @@ export function alertGroupOf(state: ChatState, author: number): UserGroup | unde
  * admin or a manager has made it page a group, which gives it a budget of its own.
  */
 export function trustedGroupOf(state: ChatState, author: number): UserGroup | undefined {
-  const rule = state.isEnabled(VERSION_0_6) ? state.table(AlertGroups).get(String(author)) : undefined;
+  const rule = state.isPastFormat(21) ? state.table(AlertGroups).get(String(author)) : undefined;
   const isTrusted = author === 0 || state.table(OwnBudgets).has(state.personNumbered(author)?.key ?? '');
   return rule && isTrusted ? groupNumbered(state, rule.group) : undefined;
 }

@@ -7,7 +7,6 @@ import { Permissions } from '../state/permissions';
 import { type EditableRoom, type Room, Rooms, shareOf } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type Actor, asPerson } from '../values/actor';
-import { VERSION_0_6 } from '../values/cluster';
 import { hashOfKey } from '../values/codes';
 import type { CheckedMessage } from '../values/events';
 import { CODE_HASH, type PersonKey } from '../values/ids';
@@ -241,11 +240,11 @@ export function refuseCode(state: ChatState, code: string): Refusal | undefined 
 }
 
 /**
- * Returns the hash to store for a new token. `code` is either the token's public key, or the hash of its secret. Servers
- * of 0.5.0 accept only the hash of the secret.
+ * Returns the hash to store for a new token. `code` is either the token's public key, or the hash of its secret. The rules
+ * of format 21 accept only the hash of the secret.
  */
 export function tokenHashOf(state: ChatState, code: string): string {
-  return isKeyText(code) && state.isEnabled(VERSION_0_6) ? hashOfKey(code) : code;
+  return isKeyText(code) && state.isPastFormat(21) ? hashOfKey(code) : code;
 }
 
 /** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */

@@ -11,7 +11,6 @@ import { conversationKey } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type MessageId, table } from '../state/table';
 import type { Actor } from '../values/actor';
-import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import type { Request } from './application';
 
@@ -41,7 +40,7 @@ export const SecurityNotices = table('alarms', {
   indexes: { owner: ({ owner }) => owner },
   bounds: (limits) => ({ rows: limits.people * (MAX_DEVICES_EVER + 4) }),
   deleteOn: { personRemoved: ['owner'], personForgotten: ['owner'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /**

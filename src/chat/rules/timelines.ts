@@ -6,7 +6,6 @@
 import { count, listOf, type Of, optional, record, text } from '../../lib/schema';
 import { maxRoomKeyUnits } from '../state/rooms';
 import { type MessageId, messageKey, table } from '../state/table';
-import { VERSION_0_6 } from '../values/cluster';
 import { NOTICE_SENDER, PersonKey } from '../values/ids';
 import { DAY_MS, TIMELINE_DAYS, TIMELINE_ENTRIES } from '../values/limits';
 import { Problem } from '../values/mail';
@@ -68,7 +67,7 @@ export const Timelines = table('timelines', {
   sweepDelayMs: () => DAY_MS,
   message: (row) => row,
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The words with which a gateway says how a request has ended. The rest of an answer may name a host or quote an address. */
@@ -137,7 +136,7 @@ export function addToTimeline(
   isNew = false,
 ): void {
   const { state, time, monotonicTime, work } = application;
-  if (!state.isEnabled(VERSION_0_6)) return;
+  if (!state.isPastFormat(21)) return;
   const before = state.table(Timelines).get(messageKey({ room, index }));
   const dated = (one: NewEntry): Entry => ({ time, lastTime: time, count: 1, ...one });
   const earlier = before?.entries ?? (isNew ? [] : [dated({ what: 'left-out', count: 0 })]);

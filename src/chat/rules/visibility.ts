@@ -9,7 +9,6 @@ import { isBot, type Membership, type Person } from '../state/people';
 import { conversationOf, type Room } from '../state/rooms';
 import type { ChatState } from '../state/state';
 import { type Actor, asPerson } from '../values/actor';
-import { VERSION_0_6 } from '../values/cluster';
 import type { ChatEvent, EventRun } from '../values/events';
 import { NOTICE_SENDER, type PersonKey, type PersonRef } from '../values/ids';
 import { AUDIT_ROOM, isConversation } from '../values/names';
@@ -128,11 +127,11 @@ export function hasAccess(state: ChatState, key: PersonKey): boolean {
 
 /**
  * Whether the account with this number is removed or suspended, or has no credential that works. Such an account neither pages
- * nor is paged (ADR 98). Always false until all servers are upgraded, because those of 0.5.0 do not know this rule.
+ * nor is paged (ADR 98). The rules of format 21 lock nobody out.
  */
 export function isLockedOut(state: ChatState, number: number): boolean {
   const person = state.personNumbered(number);
-  if (!person || !state.isEnabled(VERSION_0_6)) return false;
+  if (!person || !state.isPastFormat(21)) return false;
   return !hasAccess(state, person.key) || !state.credentialsOf(person.key).some((row) => state.isUsable(row));
 }
 

@@ -14,7 +14,6 @@ import {
   SUMMARY_FACTOR,
 } from '../values/alerts';
 import { Card, maxCardBytes } from '../values/cards';
-import { VERSION_0_5 } from '../values/cluster';
 import { DAY_MS, HOUR_MS } from '../values/limits';
 import { PageRecipients } from '../values/urgency';
 import { EndedAlerts } from './ended-alerts';
@@ -71,7 +70,7 @@ export const Alerts = table('monitorAlerts', {
   message: (row) => row,
   onDelete: ({ author, room, key }, state) => state.table(TrackedAlerts).delete(alertKey(author, room, key)),
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /**
@@ -93,7 +92,7 @@ const AlertCard = record({
   /** When its message was posted or last edited. */
   shownAt: count,
   resolvedAt: optional(count),
-  /** Only the rules of 0.5.0 use these: when the card last paged, and the recipients of a page that is held back. */
+  /** Only the rules of format 21 use these: when the card last paged, and the recipients of a page that is held back. */
   calledAt: optional(count),
   held: optional(PageRecipients),
   /** Whether the card has changes that its message does not show yet. Only summary cards delay their updates. */
@@ -140,7 +139,7 @@ export const AlertCards = table('alertCards', {
     state.table(TextChanges).delete(alertKey(author, room, cardKey));
   },
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /** For each bot or webhook, the group that its alerts page if they have at least this severity. The author 0 is Synod. */
@@ -150,5 +149,5 @@ export const AlertGroups = table('alertGroups', {
   indexes: { author: ({ author }) => author },
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personRemoved: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });

@@ -1,7 +1,6 @@
 /** The table of the webhooks that expect heartbeats (ADR 85). */
 
 import { count, countFrom, flag, type Of, record } from '../../lib/schema';
-import { VERSION_0_5 } from '../values/cluster';
 import { PersonKey } from '../values/ids';
 import { MAX_HEARTBEAT_SECONDS } from '../values/limits';
 import { table } from './table';
@@ -29,5 +28,5 @@ export const Heartbeats = table('heartbeats', {
   owner: ({ key }) => key,
   bounds: () => ({ rows: MAX_HEARTBEATS.ofAll }),
   deleteOn: { personRemoved: ['key'], personForgotten: ['key'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });

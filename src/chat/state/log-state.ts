@@ -1,7 +1,7 @@
 /** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the tables. */
 
 import { invariant } from '../../lib/assert';
-import { newCluster } from '../values/cluster';
+import { formatOf, newCluster } from '../values/cluster';
 import { Epochs } from '../values/epochs';
 import { type ChatLimits, FIRST_LIMITS } from '../values/limits';
 import { Erasure, NEVER_ERASED } from './erasure';
@@ -47,6 +47,14 @@ export abstract class LogState {
   /** Whether the rules of a protocol version apply. Until they do, an older server may be applying the same log. */
   isEnabled(version: number): boolean {
     return this.cluster.version >= version;
+  }
+
+  /**
+   * Whether the log has switched from the rules of a data format to later ones. The code for `false` replays the rounds that
+   * were stored in that format or an earlier one, and so stays in every release (ADR 26).
+   */
+  isPastFormat(format: number): boolean {
+    return formatOf(this.cluster.version) > format;
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
- * The tables of the controller that pages for alerts (ADR 100). They lie beside those of alerts.ts, whose layouts the
- * servers of 0.5.0 share.
+ * The tables of the controller that pages for alerts (ADR 100). They lie beside those of alerts.ts, whose layouts
+ * format 21 has fixed.
  *
  * All times here are *paging times*: milliseconds on the log's wall clock, plus all steps by which that clock was set
  * back. They never go back, and unlike the log's monotonic clock they include an outage of all servers at once.
@@ -17,7 +17,6 @@ import {
   SUMMARY_FACTOR,
   TEST_KEY,
 } from '../values/alerts';
-import { VERSION_0_6 } from '../values/cluster';
 import { DEFAULT_EXPIRY_MINUTES, HOUR_MS, MAX_PAGED, PROMPT_PAGES } from '../values/limits';
 import { PageRecipients } from '../values/urgency';
 import { maxRoomKeyUnits } from './rooms';
@@ -81,7 +80,7 @@ export const TrackedAlerts = table('trackedAlerts', {
   bounds: (limits) => ({ rows: MAX_ALERTS.ofAll + MAX_CARDS, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** A card that has had an alert to page for. It sums up its alerts, so that a storm's reports need not read them all. */
@@ -129,7 +128,7 @@ export const PagingCards = table('pagingCards', {
   bounds: (limits) => ({ rows: MAX_CARDS, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** How much of a card's replaced text its thread quotes, in UTF-16 units. */
@@ -153,7 +152,7 @@ export const TextChanges = table('alertTextChanges', {
   bounds: (limits) => ({ rows: MAX_CARDS, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The recent pages of the cards with one `escalationKey`. */
@@ -182,7 +181,7 @@ export const AlertEscalations = table('alertEscalations', {
   expiresAt: ({ keptUntil }) => keptUntil,
   sweepDelayMs: () => HOUR_MS,
   deleteOn: { personErased: ['author'], personForgotten: ['author'], roomRemoved: ['room'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The settings of a bot or webhook beyond its group. The author 0 is Synod itself. */
@@ -212,7 +211,7 @@ export const PagingSettings = table('pagingSettings', {
   indexes: { author: ({ author }) => author, snoozed: ({ snooze }) => snooze && 1 },
   bounds: (limits) => ({ rows: limits.people, room: maxRoomKeyUnits(limits) }),
   deleteOn: { personRemoved: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /**
@@ -224,7 +223,7 @@ export const PagingClock = {
     setBackMs: 0,
     skipped: { from: 0, to: 0 },
   }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 };
 
 /** Converts milliseconds since the epoch to a paging time. */

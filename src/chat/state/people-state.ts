@@ -2,7 +2,6 @@
 
 import { type AccessRules, OPEN_TO_ALL } from '../values/access-rules';
 import type { Actor } from '../values/actor';
-import { VERSION_0_5 } from '../values/cluster';
 import { Digest } from '../values/digest';
 import { cleanProfileText } from '../values/display-names';
 import type { ChatEvent } from '../values/events';
@@ -291,8 +290,7 @@ export abstract class PeopleState extends LogState {
   /** The effective role: the lower of the person's and the credential's. Undefined for a session without a person. */
   roleOf({ person, device }: Actor): Role | undefined {
     const role = this.people.get(person)?.role;
-    const isLowered =
-      role === 'admin' && this.credentialWithKey(device)?.scope === 'chat' && this.isEnabled(VERSION_0_5);
+    const isLowered = role === 'admin' && this.credentialWithKey(device)?.scope === 'chat' && this.isPastFormat(20);
     return isLowered ? 'member' : role;
   }
 

@@ -1,7 +1,6 @@
 /** The table of the webhooks whose requests a gateway has refused (ADR 106). */
 
 import { count, countFrom, flag, type Of, oneOf, record } from '../../lib/schema';
-import { VERSION_0_6 } from '../values/cluster';
 import { type Tables, table } from './table';
 
 export const HttpStatus = countFrom(400, 599);
@@ -29,7 +28,7 @@ export const RefusedRequests = table('refusedRequests', {
   bounds: (limits) => ({ rows: 2 * limits.people }),
   expiresAt: ({ endsAt }) => endsAt,
   deleteOn: { personRemoved: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The last refusal of a paging webhook's requests; undefined if that gap is over. */

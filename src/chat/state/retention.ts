@@ -9,14 +9,13 @@
 
 import { packCounts, unpackCounts, unpackLastCounts } from '../../lib/compact';
 import { converted, count, flatListOf, type Of, record, type Schema } from '../../lib/schema';
-import { VERSION_0_5 } from '../values/cluster';
 import { AUDIT_ROOM } from '../values/names';
 import { singleRow, type Tables } from './table';
 
 /** The retention of the whole chat, direct messages included; 0 means no limit (ADR 90). */
 export const ChatRetention = {
   ...singleRow('chatRetention', record({ ageMs: count }), { ageMs: 0 }),
-  since: VERSION_0_5,
+  firstFormat: 21,
 };
 
 /** The retention that applies to a room: the shorter of its own and the chat's. The audit room has only its own. */

@@ -4,7 +4,6 @@
  */
 
 import { count, countFrom, flag, listOf, type Of, optional, record, textTo, type ValuesOf } from '../../lib/schema';
-import { VERSION_0_6 } from '../values/cluster';
 import {
   HOUR_MS,
   MAX_HANDOVERS,
@@ -64,7 +63,7 @@ export const Schedules = table('schedules', {
   row: Schedule,
   key: ({ group }) => String(group),
   bounds: () => ({ rows: MAX_USER_GROUPS }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** When a person who is no manager has last added overrides to a schedule, on the log's monotonic clock. */
@@ -74,7 +73,7 @@ export const OverrideRates = table('overrideRates', {
   bounds: (limits) => ({ rows: MAX_USER_GROUPS * limits.people }),
   expiresAt: ({ addedAt }) => (addedAt.at(-1) ?? 0) + HOUR_MS,
   sweepDelayMs: () => HOUR_MS,
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 export function scheduleOf(state: Tables, { number }: Pick<UserGroup, 'number'>): Schedule | undefined {

@@ -82,8 +82,8 @@ export interface TableDeclaration<Row = unknown, Index extends string = string, 
 
   /** Validates a row from a snapshot beyond its schema, and throws a `SchemaError` if it is invalid. */
   check?(row: Row, snapshot: { messagesOf(room: string): number }): void;
-  /** The protocol version that introduced the table. It decides the table's place in a snapshot, and so stays for ever (ADR 26). */
-  readonly since?: number;
+  /** The data format that introduced the table, if that is later than 20. It decides the table's place in a snapshot. */
+  readonly firstFormat?: number;
 }
 
 export function table<Row, Index extends string = never, Custom = undefined>(

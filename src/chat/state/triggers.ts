@@ -2,7 +2,6 @@
  * Triggers are the callbacks by which features learn of changes to people, rooms and messages. A feature that only
  * needs to delete related rows declares `deleteOn` or `message` in its table instead.
  */
-import { VERSION_0_5 } from '../values/cluster';
 import type { PersonKey } from '../values/ids';
 import type { Person } from './people';
 import type { IndexValue, MessageId, Removal, TableDeclaration, Tables } from './table';
@@ -48,7 +47,7 @@ export type Triggers<State> = {
 };
 
 /** The triggers that carry out a table's `deleteOn` and `message`. */
-export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { isEnabled(version: number): boolean }> {
+export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { isPastFormat(format: number): boolean }> {
   const { deleteOn = {}, message, outlivesMessage } = declaration;
   const cascade = (state: Tables, removal: Removal, ...values: readonly IndexValue[]) => {
     for (const index of deleteOn[removal] ?? []) {
@@ -57,7 +56,7 @@ export function cascadeOf(declaration: TableDeclaration): Triggers<Tables & { is
       else table.deleteAll(values.flatMap((value) => table.find(index, value)));
     }
   };
-  const isKept = (state: { isEnabled(version: number): boolean }) => outlivesMessage && state.isEnabled(VERSION_0_5);
+  const isKept = (state: { isPastFormat(format: number): boolean }) => outlivesMessage && state.isPastFormat(20);
   const historyDeleted = (state: Tables, { room, index }: MessageId) => {
     const table = state.table(declaration);
     if (message) table.deleteAll(table.ofRoom(room).filter((row) => (message(row) as MessageId).index <= index));

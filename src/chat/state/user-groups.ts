@@ -4,7 +4,6 @@
  */
 
 import { count, countFrom, listOf, type Of, optional, record, text } from '../../lib/schema';
-import { VERSION_0_5 } from '../values/cluster';
 import { MAX_FALLBACK_MINUTES, MAX_IN_USER_GROUP, MAX_USER_GROUP_MANAGERS, MAX_USER_GROUPS } from '../values/limits';
 import { Nicks } from './nick-index';
 import { type Tables, table } from './table';
@@ -36,7 +35,7 @@ export const UserGroups = table('userGroups', {
   indexes: { person: ({ members, managers }) => [...new Set([...members, ...managers])] },
   customIndex: () => new GroupNames(),
   bounds: (limits) => ({ rows: MAX_USER_GROUPS, name: 2 * limits.nameChars }),
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 export function groupNumbered(state: Tables, number: number): UserGroup | undefined {

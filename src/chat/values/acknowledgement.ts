@@ -9,7 +9,7 @@ interface Displayed {
   readonly urgency?: Urgency | undefined;
 }
 
-/** The revision of a card as it is displayed. Other messages have none, and neither do cards from before 0.6.0. */
+/** The revision of a card as it is displayed. Other messages have none, and neither do cards that were stored in format 21. */
 export function revisionOf(message: Displayed | undefined): number | undefined {
   return Math.max(message?.alert?.revision ?? 0, message?.urgency?.revision ?? 0) || undefined;
 }

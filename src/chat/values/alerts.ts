@@ -34,7 +34,7 @@ export function isAtLeast(severity: Severity, threshold: Severity): boolean {
 
 /**
  * Which alerts of a webhook page: those from a severity on, or by `default` those from `error` on and those whose report
- * `alwaysPages`. Servers of 0.5.0 cannot decode `default`.
+ * `alwaysPages`.
  */
 export const THRESHOLDS = [...SEVERITIES, 'default'] as const;
 export const Threshold = oneOf(THRESHOLDS);
@@ -164,7 +164,7 @@ export type AlertReport = ValuesOf<typeof ALERT_REPORT>;
 
 /**
  * The prefixes of a `cardKey` that mark a report as one that pages at any severity, unless its webhook has a chosen
- * threshold (ADR 106). `once` also says that its sender does not repeat alerts. Servers of 0.5.0 take them as part of the key.
+ * threshold (ADR 106). `once` also says that its sender does not repeat alerts. The rules of format 21 take them as part of the key.
  */
 export const PAGING_MARKS = { repeatedly: 'page:', once: 'page-once:' } as const;
 

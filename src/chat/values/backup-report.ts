@@ -48,6 +48,6 @@ export type BackupReport = Of<typeof BackupReport>;
  * success.
  */
 export const HEALTH_FIELDS = { ...REPORT_FIELDS, successAgeMs: optional(count), succeededAt: count };
-/** `streakMs` is the time since the reports began to be all successes, or all failures. It is unknown before `VERSION_0_6`. */
+/** `streakMs` is the time since the reports began to be all successes, or all failures. Format 21 does not store it. */
 export const BackupHealth = record({ ...HEALTH_FIELDS, ...FIGURE_FIELDS, streakMs: optional(count) });
 export type BackupHealth = Of<typeof BackupHealth>;

@@ -1,13 +1,10 @@
 /** The replicated state about the servers themselves: the protocol version in use, and which servers vote. */
 import { checked, count, countFrom, listOf, type Of, optional, record, textLike } from '../../lib/schema';
 
-/**
- * The protocol version of Synod 0.5. The rules of earlier versions are kept only to replay old rounds, which a data folder or backup of
- * 0.5.0 can still contain. Enabling 0.6 deletes those rounds, so the release after 0.6 can remove these rules from the code.
- */
-export const VERSION_0_5 = 20;
-/** The protocol version of Synod 0.6. A rule that is new in it applies only once the log has enabled it (ADR 26). */
-export const VERSION_0_6 = 21;
+/** The data format of a log in which this protocol version is enabled. Each release raises both numbers by one. */
+export function formatOf(version: number): number {
+  return version + 1;
+}
 
 /** The maximum number of voting servers. */
 export const MAX_MEMBERS = 7;

@@ -427,7 +427,6 @@ export const REFUSAL_TEXTS = {
         `/cover changes one shift, and /schedule ${name} off ends it`,
       ),
     'no-schedule': (name: string) => hinted(`@${name} has no schedule`, `/schedule ${name} USERNAMES sets one`),
-    'schedules-need-upgrade': () => 'schedules need all servers upgraded to 0.6.0; finish the upgrade first',
     'schedule-not-planned': () => 'another change of a schedule has come in between; send this one again',
     'not-in-rotation': (name: string) => `you are not in the rotation of @${name}; ask an admin or its manager`,
     'only-managers-assign': (name: string) =>

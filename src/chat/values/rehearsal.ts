@@ -2,7 +2,7 @@
 
 /**
  * The cluster name of every rehearsal. Data folders, servers and clients all check the cluster's name, so this mark cannot be edited
- * away. Version 0.5.0 refuses the `~`.
+ * away.
  */
 export const REHEARSAL = 'rehearsal~copy';
 

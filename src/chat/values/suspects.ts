@@ -6,6 +6,5 @@ export const SUSPECT_STATUSES = {
   affected: 'will be suspended',
   suspended: 'is suspended',
   recovered: 'is signed out, as the thief may have recovered that account; recover it too',
-  stays: 'keeps access until all servers run 0.6.0',
   unknown: 'keeps access; check in the audit room who made them an admin',
 };

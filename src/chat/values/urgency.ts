@@ -50,7 +50,7 @@ export type Urgency = UrgencyDetails & { readonly nick: string; readonly time: n
 /** Whether somebody can still acknowledge the message. */
 export function isOpen(urgency: Pick<Urgency, 'state' | 'revision'> | undefined): boolean {
   const { state, revision } = urgency ?? {};
-  // A card without a revision was held or limited by the rules of 0.5.0, under which it cannot be acknowledged.
+  // A card without a revision was held or limited by the rules of format 21, under which it cannot be acknowledged.
   const pagesLater = revision !== undefined && (state === 'held' || state === 'over-allowance');
   return state === 'waiting' || state === 'unanswered' || pagesLater;
 }

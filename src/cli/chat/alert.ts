@@ -81,7 +81,7 @@ export async function positionOfEscalation(
   const card = await inTime(session.messageAt(room, open.index));
   if (card?.type === 'error') throw unknown(card.message);
   const { state, revision, time = 0 } = card?.urgency ?? {};
-  // A state with a revision holds for all alerts of the card. Under the rules of 0.5.0, it may be that of an earlier firing.
+  // A state with a revision holds for all alerts of the card. One without, from data format 21, may be that of an earlier firing.
   if (!card || ((!revision || state === 'resolved') && time < open.since))
     throw nobodyPaged('it joined an alert message that was already firing');
   return card.position;

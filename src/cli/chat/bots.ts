@@ -1,5 +1,3 @@
-/** Commands that manage bots and webhooks. A new token or URL goes to standard output without other text. */
-import { queryOf } from '../../chat/api/queries';
 import type { Threshold } from '../../chat/values/alerts';
 import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';
@@ -104,13 +102,12 @@ export async function setBudget(nick: string, budget: 'own' | 'owner', flags: Se
 export function setAlerts(nick: string, flags: AlertFlags): Promise<void> {
   const seconds = flags.heartbeat === undefined ? undefined : secondsOf(flags.heartbeat);
   const minutes = flags.expiry === undefined ? undefined : minutesOf(flags.expiry, MIN_EXPIRY_MINUTES);
-  return asMember(targetOf(flags), flags, 'command', async ({ session, done, query, inTime }) => {
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done, query }) => {
     const [before] = (await query('alert-settings', { nick })).rows;
     const { group = before?.group ?? false } = flags;
-    // This query may fail without failing the command, because servers refuse it until all of them are upgraded.
     const coverageNow = async () => {
-      const answer = await inTime(session.sendQuery(queryOf('coverage', { nick })));
-      return answer.type === 'answer' && answer.what === 'coverage' && answer.rows.length > 0 ? answer : undefined;
+      const answer = await query('coverage', { nick });
+      return answer.rows.length > 0 ? answer : undefined;
     };
     const kept = group && before?.group ? ((await coverageNow())?.rows[0]?.severity ?? before.severity) : undefined;
     const severity = flags.severity ?? kept ?? (group ? 'default' : 'critical');

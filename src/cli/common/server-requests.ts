@@ -1,6 +1,5 @@
 /** Sends requests from a command directly to a running server. */
 import type { BackupReport } from '../../chat/values/backup-report';
-import { VERSION_0_6 } from '../../chat/values/cluster';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { systemClock } from '../../lib/machine';
 import type { Requester, Transport } from '../../protocol/transport/transport';
@@ -105,37 +104,21 @@ export async function requestMembers(config: ClusterConfig, ids: readonly number
   return replies.map(({ report }) => report);
 }
 
-/**
- * Returns the gaps in the coverage and the health of the channels as the first of these servers sees them; undefined if it
- * does not answer, or if the cluster is not upgraded yet. The version is asked first, because a server of 0.5.0 would log the
- * request as malformed.
- */
+/** Returns the gaps in the coverage and the health of the channels as the first of these servers sees them; undefined if it does not answer. */
 export async function requestCoverage(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
-  const members = await requestMembers(config, ids.slice(0, 1), transport);
-  const upgraded = members.filter(({ version }) => version >= VERSION_0_6).map(({ id }) => id);
-  const [reply] = await requestFrom(config, transport, upgraded, { type: 'CoverageRequest' }, 'CoverageReply');
+  const [reply] = await requestFrom(config, transport, ids.slice(0, 1), { type: 'CoverageRequest' }, 'CoverageReply');
   return reply && { gaps: reply.gaps, channels: reply.channels, watchdogFailures: reply.watchdogFailures };
 }
 
-type ServerHealth = Omit<Extract<PeerMessage, { type: 'FullHealthReply' }>, 'type'>;
-
 /**
- * Asks servers for their disk events and backup results. Each server's version is asked first, because a server of 0.5.0
- * knows only the request without figures.
+ * Asks servers for their disk events and backup results.
  * @param report a backup's result, which each server records
  */
-export async function requestHealth(
+export function requestHealth(
   config: ClusterConfig,
   ids: readonly number[],
   transport: Connecting,
   report?: BackupReport,
 ) {
-  const ask = async (id: number): Promise<readonly ServerHealth[]> => {
-    const [member] = await requestMembers(config, [id], transport);
-    if (!member) return [];
-    return member.speaks >= VERSION_0_6
-      ? requestFrom(config, transport, [id], { type: 'FullHealthRequest', report }, 'FullHealthReply')
-      : requestFrom(config, transport, [id], { type: 'HealthRequest', report }, 'HealthReply');
-  };
-  return (await Promise.all(ids.map(ask))).flat();
+  return requestFrom(config, transport, ids, { type: 'FullHealthRequest', report }, 'FullHealthReply');
 }

@@ -7,7 +7,6 @@
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { VERSION_0_6 } from '../../chat/values/cluster';
 import { channelSecretFiles } from '../../config/keys/channel-secrets';
 import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { makeKeyFor } from '../../config/keys/generate';
@@ -44,10 +43,8 @@ import {
   type RestorePointFlags,
   readOptionsOf,
 } from '../common/backup-source';
-import { type ConfigFlags, tell, transportOf } from '../common/context';
+import { type ConfigFlags, tell } from '../common/context';
 import { usageError } from '../common/errors';
-import { serverKeys } from '../common/security';
-import { requestMembers } from '../common/server-requests';
 import { FILE, KEYS } from './host-folders';
 
 /** The content of `cluster.json`, and the text of each file for the folder `keys`. */
@@ -94,7 +91,6 @@ export async function replaceRecoveryKey(config: ClusterConfig): Promise<string>
   const { file, keys } = earlier;
   if (!hasAllKeys(config))
     throw usageError(`${file}: is only one host's copy; run this command in the folder that synod init made`);
-  await requireUpgraded(config);
   const key = await newKey((keys[0]?.createdMs ?? 0) + 1);
   const recovery = { ...earlier, settings: { ...earlier.settings, ...settingsInEnvironment() }, keys: [key, ...keys] };
   // Try the credentials and the older keys before the file is changed.
@@ -108,16 +104,6 @@ export async function replaceRecoveryKey(config: ClusterConfig): Promise<string>
       ? 'WARNING: whoever has the old file can still delete the backup. Put new AWS_ credentials into this file, and revoke the old ones.'
       : "The file now has the bucket's credentials from your environment. Afterwards revoke the old ones.",
   ].join('\n');
-}
-
-/** Version 0.5.0 reads only the first key of a recovery file, so its backups would fail. Stopped servers cannot be asked. */
-async function requireUpgraded(config: ClusterConfig): Promise<void> {
-  const ids = config.servers.map(({ id }) => id);
-  const transport = transportOf(config, serverKeys(config).security);
-  const reports = await requestMembers(config, ids, transport).finally(() => transport.close());
-  if (reports.length === 0 || reports.some(({ version }) => version >= VERSION_0_6)) return;
-  const why = 'not all hosts are upgraded, and one with version 0.5.0 could not back up with a new key';
-  throw new ExitError(EXIT.failure, `${recoveryFileOf(config)}: ${why}; finish the upgrade, and try again`);
 }
 
 /** @param earliestMs the key's time is at least this, so that it counts as newer even if the clock has gone back */

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { formatOf } from '../../chat/values/cluster';
 import { checkPagerSecrets, readMailPassword } from '../../config/keys/channel-secrets';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
@@ -17,6 +18,7 @@ import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
 import { systemClock } from '../../lib/machine';
 import { ROOT } from '../../lib/version';
+import { OLDEST_VERSION } from '../../protocol/wire/frames';
 import { FORMAT, OLDEST_FORMAT, OWNER, PERMIT } from '../../store/journal/folder';
 import { readOptionsOf, withSource } from '../common/backup-source';
 import { type ConfigFlags, configOf, print, refuseRehearsal } from '../common/context';
@@ -299,7 +301,11 @@ function formatRequirementsOf({ servers, file }: ClusterConfig): readonly Requir
   return [
     [
       `${formats} | awk '$1 < ${OLDEST_FORMAT} { exit 1 }'`,
-      'has data that are too old for this version of Synod; upgrade through 0.5.0 first (docs/how-to/upgrade.md)',
+      'has data that are too old for this version of Synod; export and import them (docs/how-to/upgrade.md)',
+    ],
+    [
+      `! systemctl is-active synod || ${formats} | awk '$1 < ${formatOf(OLDEST_VERSION)} { exit 1 }'`,
+      'runs a version of Synod that cannot work beside this one; run systemctl stop synod on all hosts, and deploy again',
     ],
     [
       `${formats} | awk '$1 > ${FORMAT} { exit 1 }'`,

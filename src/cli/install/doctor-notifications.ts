@@ -22,7 +22,7 @@ const NO_WATCHDOG = warning(
   'set watchdog.url in cluster.json, as docs/how-to/monitor.md describes',
 );
 const NO_ANSWER = warning(
-  'the recorded delivery problems were not checked: the servers did not answer in time, or are not all upgraded',
+  'the recorded delivery problems were not checked: the servers did not answer in time',
   'try again when they are up',
 );
 
@@ -80,7 +80,7 @@ async function checkChannels(config: ClusterConfig): Promise<readonly Verdict[]>
   const connection = connectionTo(targetOf({ config: config.file }));
   const session = new GatewaySession(connectAsGateway(connection, secret));
   const queries = Promise.all([
-    session.get().query('channel-checkup', { hasMail: config.mail !== undefined }),
+    session.get().query('channel-checkup', { unused: false }),
     session.get().query('standby-list', { known: '' }),
   ]);
   const [rows, lists = []] = (await Promise.race([queries, settledWithin(TIMEOUT_MS, queries)])) || [];

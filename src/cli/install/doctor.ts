@@ -82,7 +82,7 @@ function unansweredIn({ servers, incidents, gaps }: ClusterReport): readonly Fin
   const late = (subject: string, why: string) => ({ subject, ...warning(`not checked: ${why}`, AGAIN) });
   return [
     ...(incidents ? [] : ['data', 'backup']).map((subject) => late(subject, 'the servers did not answer in time')),
-    ...(gaps ? [] : [late('paging', 'the servers did not answer in time, or are not all upgraded')]),
+    ...(gaps ? [] : [late('paging', 'the servers did not answer in time')]),
   ];
 }
 

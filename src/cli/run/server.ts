@@ -128,7 +128,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
         ...serverMetrics(started.figures(), await disk?.space()),
         ...checkMetrics(cluster.checks),
         ...backupMetrics(started.figures().backups, cluster.checks),
-        ...outboxMetrics(started.figures(), started.pagingHealth()?.outbox),
+        ...outboxMetrics(started.figures(), started.pagingHealth().outbox),
       ],
     });
     return disk ? watchFolder(started, self.dataDir, () => config.servers.length > 1) : started;

@@ -55,8 +55,7 @@ const PAGES =
 function setAlertGroup(name: string, nick: string, group: string | undefined, rest: readonly string[]): Action {
   if (!group) return queryRows('alert-settings', { nick });
   const isOff = /^(nobody|off)$/.test(group);
-  // Turning paging off must work during an upgrade too, when servers refuse the default threshold.
-  const typed = rest.join(' ').replace(/^from /, '') || (isOff ? 'critical' : 'default');
+  const typed = rest.join(' ').replace(/^from /, '') || 'default';
   const severity = THRESHOLDS.find((one) => one === typed);
   if (!severity) return needs(`${name} NAME pages @GROUP from`, `one of ${THRESHOLDS.join(', ')}`);
   return post({
@@ -90,8 +89,6 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
     const [type, nick] = [`add-${name}`, bareNick(who)] as const;
     if (verb === '') return queryRows(`${name}s`);
     if (PAGES.test(typed.replace(/\s+/g, ' '))) return setAlertGroup(name, bareNick(verb), more, rest);
-    // This is the form of 0.5.0, which people may have in their notes and scripts.
-    if (verb === 'alerts' && nick !== '') return setAlertGroup(name, nick, more, rest);
     if (nick !== '' && !more) {
       if (verb === 'heartbeat') return queryRows('alert-settings', { nick });
       if (verb === 'expiry') return queryRows('coverage', { nick });

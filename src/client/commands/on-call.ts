@@ -40,14 +40,7 @@ export const ON_CALL: readonly CommandEntry[] = [
     usage: '',
     help: 'list the alerts that fire in this room',
     action: (_first, _second, room) =>
-      roomOnly('alerts', room, (name) =>
-        // Servers of 0.5.0 list a room's alerts without their owners.
-        sendQuery({
-          type: 'either',
-          first: queryOf('open-alerts', { room: name }),
-          second: queryOf('alert-cards', { room: name }),
-        }),
-      ),
+      roomOnly('alerts', room, (name) => sendQuery(queryOf('open-alerts', { room: name }))),
   },
   {
     ...takingIndex('resolve', (room, index) => post({ type: 'resolve-alert', room, index })),

@@ -50,11 +50,9 @@ export const PEOPLE_FOR_ADMINS = [
   ],
 ] as const;
 
-/**
- * The warning shown during an account recovery if the query `recovery-effect` fails, as it does on a server of 0.5.0.
- */
+/** The warning shown during an account recovery if the query `recovery-effect` fails. */
 export const SUSPECTS_UNKNOWN =
-  'the accounts that a thief may hold could not be listed; look for them in the audit room. If a server still runs 0.5.0, those that an admin let in are not suspended';
+  'the accounts that a thief may hold could not be listed; look for them in the audit room';
 
 export const NO_DISK_EVENT_LISTED = 'no disk event was listed, so none is acknowledged';
 

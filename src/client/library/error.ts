@@ -1,5 +1,3 @@
-import { NEW_TOKEN_ADVICE } from '../../config/keys/token';
-
 const BAD_TOKEN = 'the token is wrong, or was replaced or revoked; ask its owner or an admin to renew it';
 
 /**
@@ -33,6 +31,6 @@ export class SynodError extends Error {
 /** @internal Converts a session's error event to a `SynodError`. */
 export function errorOf({ code, message }: { readonly code: string; readonly message: string }): SynodError {
   // A token is sent as an invitation code, and the library sends no other invitation codes, so `bad-code` means a bad token.
-  if (code === 'bad-code') return new SynodError('bad-token', BAD_TOKEN + NEW_TOKEN_ADVICE);
+  if (code === 'bad-code') return new SynodError('bad-token', BAD_TOKEN);
   return new SynodError(code === 'ended' ? 'closed' : code, message);
 }

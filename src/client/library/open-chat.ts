@@ -39,7 +39,7 @@ import { createClientTransport, type NodeTransport } from './transport';
 /** @internal */
 export interface OpenOptions
   extends KeyTarget,
-    Pick<ConnectOptions, 'signer' | 'otherSigner' | 'code' | 'tokenSecret' | 'nick' | 'named' | 'addressBook'> {
+    Pick<ConnectOptions, 'signer' | 'otherSigner' | 'code' | 'isToken' | 'nick' | 'named' | 'addressBook'> {
   readonly limits: Limits;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;

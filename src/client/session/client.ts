@@ -67,11 +67,6 @@ export class Client {
   private flushing = false;
   /** Builds the `invited` events to emit once their commands are acknowledged, by command ID. */
   private readonly invitations = new Map<string, () => InvitedEvent>();
-  /**
-   * For each pending command that has another form in 0.5.0, by command ID: the error code with which it is refused until
-   * all servers are upgraded, and a function that resends it in the old form.
-   */
-  private readonly fallbacks = new Map<string, { readonly code: string; resend(): void }>();
   private invitationCount = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
   private saveError = '';
@@ -126,9 +121,6 @@ export class Client {
 
   /** Posts a command. Commands from the same turn of the event loop are batched. `line` is the input line number that errors report. */
   post(command: Command, id = '', line = 0): void {
-    // Servers of 0.5.0 can only acknowledge all disk events at once.
-    const resend = () => this.post({ type: 'acknowledge-incidents' }, id, line);
-    if (command.type === 'acknowledge-incident' && id !== '') this.fallbacks.set(id, { code: 'upgrading', resend });
     this.perform(this.session.post(withoutPersonalLinks(this.withPagerAddress(command)), id, this.now(), line));
     if (this.flushing) return;
     this.flushing = true;
@@ -156,8 +148,6 @@ export class Client {
     const post = (stored = hashOfCode(code)) =>
       this.post({ ...invitation, ...fields, code: stored } as Command, id, origin.line);
     const secret = tokenSecretOf(what, code);
-    // Servers of 0.5.0 store the hash of a token's secret instead of its public key.
-    if (secret) this.fallbacks.set(id, { code: 'bad-code', resend: post });
     const key = secret && publicKeyOfToken(secret);
     if (key instanceof Promise) void key.then(post);
     else post(key);
@@ -283,11 +273,6 @@ export class Client {
 
   private emit(event: ClientEvent): void {
     if (event.type === 'error' && event.code === TOO_LARGE) this.dealer.onTooLarge?.();
-    if (event.type === 'ack' || event.type === 'error') {
-      const fallback = this.fallbacks.get(event.id ?? '');
-      this.fallbacks.delete(event.id ?? '');
-      if (fallback && event.type === 'error' && event.code === fallback.code) return fallback.resend();
-    }
     if (event.type === 'welcome') this.profiles?.onChange();
     if (event.type === 'answer' && event.what === 'profile' && event.isNews) return this.profiles?.onChange();
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));

@@ -30,11 +30,8 @@ export interface IdentityOptions {
   readonly device: string;
   /** The invitation code with which a new device is added to its user; '' for none. */
   readonly code?: string;
-  /**
-   * When logging in with a token: its plain secret, which `code` contains in sealed form. A server of 0.5.0 needs the
-   * plain secret at the token's first use.
-   */
-  readonly tokenSecret?: string | undefined;
+  /** Whether `code` is the sealed secret of a token. */
+  readonly isToken?: boolean | undefined;
   /** For a login with a passkey: its signed assertion, which adds this device to the user's account. */
   readonly passkey?: PasskeyProof;
   /** The display name for a new user who signs up through a join link. */
@@ -98,15 +95,6 @@ export class Identity {
     return this.options.dialled?.()?.url;
   }
 
-  /**
-   * The code to log in with. After a token was refused, its plain secret is sent instead, but only to a balancer, which
-   * has proved its identity. A gateway could be an impostor that fakes the refusal to obtain the secret.
-   */
-  private get code(): string {
-    const { code = '', tokenSecret } = this.options;
-    return tokenSecret && this.wasTokenRefused && !this.signedUrl ? tokenSecret : code;
-  }
-
   /** Builds the request that opens or resumes the session. It includes a signature over the server's `nonce`. */
   open(
     nonce: Uint8Array,
@@ -114,7 +102,7 @@ export class Identity {
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, logId, isOpened: resume } = this;
-    const { device, named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
+    const { device, code = '', named = false, anonymous = false, balancerKey, passkey, fullName } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session, url: this.signedUrl });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
@@ -125,7 +113,7 @@ export class Identity {
       salt,
       signature,
       device,
-      code: isNew ? this.code : '',
+      code: isNew ? code : '',
       nick,
       named: isNew && named,
       anonymous,
@@ -161,12 +149,12 @@ export class Identity {
   }
 
   /**
-   * Allows one more login attempt with a refused token, because the server may run 0.5.0, or may only just have learned
-   * of the token.
+   * Allows one more login attempt with a refused token, because the server may not have applied the round that
+   * created the token. It has by the time that it refuses the login, since a login goes through the log too.
    * @returns whether to retry
    */
   retryToken(): boolean {
-    if (!this.options.tokenSecret || this.wasTokenRefused) return false;
+    if (!this.options.isToken || this.wasTokenRefused) return false;
     this.wasTokenRefused = true;
     return true;
   }

@@ -48,8 +48,6 @@ const REPLY_TYPES = {
   sidebar: 'sidebar',
   chunk: 'stored',
   content: 'content',
-  pushes: 'pushes',
-  mails: 'mails',
   outbox: 'outbox',
   sync: 'sync',
   export: 'export',
@@ -65,13 +63,11 @@ const PAGE_MESSAGES = 32;
 type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
-export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | EitherQuery | { readonly type: 'inbox' };
-type QuietType = 'chunk' | 'content' | 'pushes' | 'mails' | 'outbox' | 'sync' | 'export';
+export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
+type QuietType = 'chunk' | 'content' | 'outbox' | 'sync' | 'export';
 export type QuietQuery = Extract<SingleQuery, { readonly type: QuietType }>;
 export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
-/** Sends `second` if `first` fails, as a query does that the servers of the previous release lack. */
-type EitherQuery = { readonly type: 'either'; readonly first: PlainQuery; readonly second: PlainQuery };
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
 type ThreadQuery = { readonly type: 'thread'; readonly room: WhichRoom; readonly index: number } & {
   readonly [Name in 'before' | 'after' | 'limit']?: number | undefined;
@@ -108,7 +104,7 @@ interface Pending extends QueryOptions {
 
 function hasNewQuery({ query }: Pending): boolean {
   if (query.type === 'sync') return query.subscriptions.some(({ call }) => isNewQuery(call));
-  return query.type === 'outbox' || (query.type === 'query' && isNewQuery(query));
+  return query.type === 'query' && isNewQuery(query);
 }
 
 /** Whether the query was added in this release, so that a server of the previous release cannot decode it. */
@@ -185,10 +181,6 @@ export class Queries {
 
   thread({ before = 0, after = 0, limit = MAX_THREAD_MESSAGES, ...query }: ThreadQuery, options: QueryOptions): void {
     this.sendQuery({ ...query, before, after, limit }, options);
-  }
-
-  either({ first, second }: EitherQuery, options: QueryOptions): void {
-    this.sendQuery(first, { ...options, onError: () => this.sendQuery(second, options) });
   }
 
   /** Fetches a room's pins with their messages, and emits them as an answer. Deleted messages are left out. */
@@ -397,8 +389,6 @@ export class Queries {
       case 'sidebar':
       case 'stored':
       case 'content':
-      case 'pushes':
-      case 'mails':
       case 'outbox':
       case 'sync':
       case 'export':

@@ -67,8 +67,6 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly spareNicks?: readonly string[];
   /** Advice appended to the error when the nick is in use. */
   readonly nickAdvice?: string;
-  /** Advice appended to the error when the code is refused at a gateway. */
-  readonly codeAdvice?: string;
   /** Whether error messages omit the servers' hints about which command to type. */
   hidesHints?(): boolean;
   readonly random: Random;
@@ -374,7 +372,6 @@ export class ClientSession {
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
-    else if (query.type === 'either') this.queries.either(query, options);
     else if (query.type === 'query' && query.what === 'pins') this.queries.pins(query.args.room, options);
     else if (query.type === 'inbox') fetchInbox(this.queries, this.sidebar, this.out, options);
     else this.queries.sendQuery(query, options);
@@ -642,8 +639,6 @@ export class ClientSession {
       );
     }
     if (code === 'bad-code' && this.identity.retryToken()) return this.open();
-    if (code === 'bad-code' && this.identity.signedUrl)
-      return this.fail(code, message + (this.options.codeAdvice ?? ''));
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') {
       const url = this.identity.signedUrl;
@@ -755,8 +750,6 @@ export class ClientSession {
       case 'place':
       case 'stored':
       case 'content':
-      case 'pushes':
-      case 'mails':
       case 'outbox':
       case 'export':
         return this.queries.onAnswer(message);

@@ -121,7 +121,7 @@ export function urgencyText(profiles: Profiles, message: Paging, now: number): s
 export function pagingText(profiles: Profiles, { urgency, alert }: Paging, now: number): string {
   if (!urgency) return '';
   const { state, called = [], byPerson, nick, time, until, dueAt, carrier, revision } = urgency;
-  // An alert that fires again reuses its card. Under the rules of 0.5.0, which have no revisions, it then lost its owner.
+  // An alert that fires again reuses its card. A card of data format 21 has no revision, and then lost its owner.
   if (alert?.state === 'firing' && (state === 'resolved' || (byPerson && !revision && time < alert.since))) return '';
   const momentOf = (at: number) => (isSameDay(at, now) ? clockOf(at) : dateTimeOf(at));
   const owner = byPerson && nameOf(profiles, { nick, author: byPerson });

@@ -14,7 +14,6 @@ import { clockOf, dateOf, localTimeZone } from './dates';
 /** The maximum number of files in a zip archive without the ZIP64 extension. Some programs unpack no more than that. */
 const MAX_LISTED_FILES = 65_535;
 const LOSS = 'a damaged disk has lost messages of this chat, whose authors are unknown';
-const OLD_SERVER = 'until all servers have version 0.6.0, a copy has only messages and files; export again then';
 
 /**
  * Yields the entries of the zip file. Each must be read to its end before the next is requested.
@@ -52,7 +51,7 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
   }
   yield { name: 'messages.txt', input: pages() };
   for (const [part, room] of Object.entries(EXPORT_PARTS))
-    yield { name: `${part}.txt`, input: linesFrom(transfers, grant, room, onIncomplete) };
+    yield { name: `${part}.txt`, input: linesFrom(transfers, grant, room) };
   for (const [name, file] of files) yield { name, input: content(name, file) };
   if (files.size >= MAX_LISTED_FILES) onIncomplete(`some programs unpack only ${MAX_LISTED_FILES} of its files`);
   if (missing.length === 0) return;
@@ -61,12 +60,10 @@ export function* exportEntries(transfers: Transfers, grant: number, onIncomplete
 }
 
 /** Fetches one of the `EXPORT_PARTS`, which the server formats. */
-async function* linesFrom(transfers: Transfers, grant: number, room: number, onIncomplete: (why: string) => void) {
+async function* linesFrom(transfers: Transfers, grant: number, room: number) {
   for (let from: ReplyTo<'export'>['next'] = { room, index: 0 }; from;) {
     const { profile, next }: ReplyTo<'export'> = await transfers.sendQuery<'export'>({ type: 'export', grant, from });
-    const isMissing = profile === undefined && !next;
-    if (isMissing) onIncomplete(OLD_SERVER);
-    yield new TextEncoder().encode(isMissing ? `THIS FILE IS INCOMPLETE: ${OLD_SERVER}.\n` : profile);
+    yield new TextEncoder().encode(profile);
     from = next;
   }
 }

@@ -18,7 +18,7 @@ const KEY_LINES = /^(?:# created: (\S+)\s+)?(AGE-SECRET-KEY-\S+)/gm;
 export interface RecoveryKey {
   /** The secret key, `AGE-SECRET-KEY-1…`. */
   readonly identity: string;
-  /** In milliseconds since 1970; 0 in a file from 0.5.0. */
+  /** In milliseconds since 1970; 0 if the file does not say. */
   readonly createdMs: number;
 }
 

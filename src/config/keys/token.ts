@@ -19,7 +19,7 @@ export interface Token {
 }
 
 /**
- * Parses a token. Secrets have 26 characters, or 24 if 0.3.0 issued them.
+ * Parses a token. Secrets have 26 characters, or 24 if they were issued in data format 19.
  * @returns undefined if the text is malformed
  */
 export function parseToken(token: string): Token | undefined {
@@ -30,16 +30,7 @@ export function parseToken(token: string): Token | undefined {
   return { secret, clientKey: link ? parseInvitation(link)?.key : undefined };
 }
 
-/** Follows the error for a refused token, because a server of 0.5.0 refuses an unused one that comes through a gateway (ADR 97). */
-export const NEW_TOKEN_ADVICE = '. If the token is new and a server runs 0.5.0, use it once with the HTTP API';
-
 /** The client options for logging in with a token. The nick is empty because the servers supply it. */
 export function identityOfToken(secret: string) {
-  return {
-    signer: signerOfKey(keyOfToken(secret)),
-    code: sealToken(secret),
-    tokenSecret: secret,
-    codeAdvice: NEW_TOKEN_ADVICE,
-    nick: '',
-  };
+  return { signer: signerOfKey(keyOfToken(secret)), code: sealToken(secret), isToken: true, nick: '' };
 }

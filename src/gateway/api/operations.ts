@@ -48,8 +48,6 @@ export interface Operation {
   readonly fields: Fields;
   /** Request fields that `fields` cannot describe, as JSON Schema. They are accepted unchecked, so `run` must validate them. */
   readonly more?: Readonly<Record<string, JsonSchema>>;
-  /** The name of the query parameter that says what a GET is about. A request may also pass that parameter as `name`. */
-  readonly subject?: string | undefined;
   readonly takesKey?: true;
   readonly result: JsonSchema;
   /**
@@ -341,7 +339,6 @@ const QUERY_OPERATIONS = PUBLIC_QUERIES.map(
     name: what,
     summary,
     fields: args,
-    subject: Object.keys(args)[0],
     result: objectOf({
       rows: listOf(record(row)),
       ...(what === 'pins' && { messages: MESSAGES }),

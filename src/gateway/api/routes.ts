@@ -96,7 +96,7 @@ function wrongMethod(allowed: readonly string[]): Response {
 
 async function query(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
   await caller.until('open', request);
-  return json(await operation.run(caller, fromQuery(operation.fields, queryOf(request), operation.subject)));
+  return json(await operation.run(caller, fromQuery(operation.fields, queryOf(request))));
 }
 
 async function command(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {

@@ -61,16 +61,11 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
 
 /**
  * Parses and validates a query string. A list is given by repeating its parameter.
- * @param subject the field that a parameter called `name` sets
  * @throws SchemaError
  */
-export function fromQuery<Given extends Fields>(
-  fields: Given,
-  query: string | URLSearchParams,
-  subject = 'name',
-): ValuesOf<Given> {
+export function fromQuery<Given extends Fields>(fields: Given, query: string | URLSearchParams): ValuesOf<Given> {
   const given = new Map<string, string[]>();
-  for (const [name, value] of new URLSearchParams(query)) pushTo(given, name === 'name' ? subject : name, value);
+  for (const [name, value] of new URLSearchParams(query)) pushTo(given, name, value);
   const shapeOf = (name: string) => (Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : {});
   const values = Array.from(given, ([name, texts]) => [name, parseParameter(shapeOf(name), texts)]);
   return fromExactJson(fields, Object.fromEntries(values)) as ValuesOf<Given>;

@@ -6,7 +6,7 @@
  *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ send ──▶ report the attempt to the log ──▶ poll …
  */
 
-import type { Command, CommandOf } from '../../chat/api/commands';
+import type { CommandOf } from '../../chat/api/commands';
 import { hashOfCode } from '../../chat/values/codes';
 import { MAX_PROBLEM_UNITS } from '../../chat/values/mail';
 import { CHANNEL_NAMES, CHANNELS, type ChannelName, isPagerService, type PageLink } from '../../chat/values/outbox';
@@ -20,7 +20,6 @@ import type { Logger } from '../../lib/log';
 import { type Cancel, type Machine, settledWithin, Timer } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
 import { type DueNotification, type InFlight, type OutboxAnswer, statusOf } from '../../protocol/wire/outbox';
-import { downgradeReport, downgradeRequest, shouldSendMail, upgradeAnswer } from '../../protocol/wire/outbox-of-0.5';
 import { SECRET_CHARS } from '../../protocol/wire/proof';
 import { type Channel, type Outcome, pageIdOf, SKIPPED } from '../channels/channel';
 import { ChannelMonitor } from './channel-monitor';
@@ -51,8 +50,6 @@ const ERROR_RETRY_MS = 5000;
 const CLOSE_TIMEOUT_MS = 1000;
 /** The minimum interval between warnings about failed attempts. */
 const WARN_MS = 60_000;
-/** After a server has refused the poll of 0.6.0, the gateway polls and reports as 0.5.0 does for this long. */
-const OLD_PROTOCOL_MS = 10_000;
 /** A member who guesses at the highest allowed rate, for the hour in which a new pager waits, has a chance below 1 %. */
 const PAGER_CODE_DIGITS = 9;
 
@@ -70,11 +67,9 @@ export class OutboxSender {
   /** Whether another poll is needed, because something changed after the last poll was sent. */
   private isStale = false;
   private isSending = false;
-  private isUpgraded = false;
   private cancelRetry: Cancel = () => {};
   private cancelQuery: Cancel = () => {};
   private sentMs = Number.NEGATIVE_INFINITY;
-  private oldProtocolUntilMs = Number.NEGATIVE_INFINITY;
   private readonly warnings = new Throttle(WARN_MS);
 
   constructor(private readonly options: SenderOptions) {
@@ -90,18 +85,13 @@ export class OutboxSender {
     this.open();
   }
 
-  /** The sender's session, for other work of the gateway; undefined while it has none, or until all servers are upgraded. */
+  /** The sender's session, for other work of the gateway; undefined while it has none. */
   get session(): ChatSession | undefined {
-    return this.isUpgraded ? this.connection?.session : undefined;
+    return this.connection?.session;
   }
 
   get vapid(): string {
     return this.options.vapid;
-  }
-
-  /** Submits a command, also before all servers are upgraded. @returns undefined while the sender has no session */
-  post(command: Command): ReturnType<ChatSession['post']> | undefined {
-    return this.connection?.session.post(command);
   }
 
   /** Closes the session, so that another gateway can take over as the sender at once. */
@@ -164,27 +154,22 @@ export class OutboxSender {
     this.isQuerying = true;
     this.isStale = false;
     this.sentMs = machine.clock.monotonicMs();
-    const isOld = this.sentMs < this.oldProtocolUntilMs;
-    const channels = [...this.monitors].filter(([, { pauseMs }]) => isOld || pauseMs === 0).map(([name]) => name);
+    const channels = [...this.monitors].filter(([, { pauseMs }]) => pauseMs === 0).map(([name]) => name);
     const resumeMs = [...this.monitors.values()].map(({ pauseMs }) => pauseMs || Number.POSITIVE_INFINITY);
     const request = { type: 'outbox', after, channels, inFlight: [...this.inFlight.values()] } as const;
     const watch = new StallWatch(machine);
-    const reply = await this.query(connection.client, isOld ? downgradeRequest(request) : request);
-    const answer = reply?.type === 'pushes' || reply?.type === 'mails' ? upgradeAnswer(reply) : reply;
+    const answer = await this.query(connection.client, request);
     // An answer that has waited in the socket of a frozen process is out of date.
     const isOutdated = watch.end();
     const againMs = isOutdated
       ? 0
       : answer?.type === 'outbox'
-        ? await this.onAnswer(connection.session, answer, isOld)
+        ? await this.onAnswer(connection.session, answer)
         : ERROR_RETRY_MS;
     this.isQuerying = false;
-    const code = answer?.type === 'error' && answer.code;
-    if (code === 'upgrading') this.oldProtocolUntilMs = machine.clock.monotonicMs() + OLD_PROTOCOL_MS;
-    if (code === 'not-allowed') this.onRefused();
-    else if (this.isStale || code === 'upgrading') this.querySoon();
-    else
-      this.querySoon(Math.min(againMs ?? Number.POSITIVE_INFINITY, ...resumeMs, ...(isOld ? [OLD_PROTOCOL_MS] : [])));
+    if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused();
+    else if (this.isStale) this.querySoon();
+    else this.querySoon(Math.min(againMs ?? Number.POSITIVE_INFINITY, ...resumeMs));
   }
 
   /** @returns the reply; undefined if the sender was closed meanwhile */
@@ -197,22 +182,20 @@ export class OutboxSender {
 
   /**
    * Handles the answer to a poll.
-   * @param isOld whether the servers take only the commands of 0.5.0
    * @returns milliseconds until the next poll; undefined to poll only when `onPushesDue` is called
    */
-  private async onAnswer(session: ChatSession, answer: OutboxAnswer, isOld: boolean): Promise<number | undefined> {
+  private async onAnswer(session: ChatSession, answer: OutboxAnswer): Promise<number | undefined> {
     const { notifications, through, saved } = answer;
     const { vapid, log } = this.options;
     const { sender } = statusOf(answer, 'web-push');
     this.isInUse = answer.isInUse;
-    this.isUpgraded = !isOld;
     this.receipts.update(answer.receipts);
     for (const id of answer.obsolete) this.inFlight.get(id)?.attempt.abort();
-    for (const notification of answer.due) void this.attempt(session, notification, isOld);
+    for (const notification of answer.due) void this.attempt(session, notification);
     if (sender === 'you' && !this.isSending) log.info('this gateway now sends the pushes of the cluster');
     this.isSending = sender === 'you';
     // The offers come first, because the pages of a cluster that has a push sender do not wait for channels without one.
-    if (!isOld || sender !== 'nobody') this.offerChannels(session, answer, isOld);
+    this.offerChannels(session, answer);
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
     if (sender === 'another') return answer.againMs;
     const posts = notifications.map((notification) => session.post({ type: 'add-notification', ...notification }));
@@ -225,18 +208,16 @@ export class OutboxSender {
   }
 
   /** Offers each channel, and again when its problem changes. The servers trigger the next poll if that changes anything. */
-  private offerChannels(session: ChatSession, answer: OutboxAnswer, isOld: boolean): void {
+  private offerChannels(session: ChatSession, answer: OutboxAnswer): void {
     for (const [channel, { problem }] of this.monitors) {
       const status = statusOf(answer, channel);
       const { serverUrl } = this.options.channels[channel] as Channel;
-      if (isOld && channel === 'mail' && shouldSendMail(status, problem))
-        void session.post({ type: 'send-mail', problem });
-      if (!isOld && channel !== 'web-push' && status.offered !== problem)
+      if (channel !== 'web-push' && status.offered !== problem)
         void session.post({ type: 'offer-channel', channel, problem, serverUrl });
     }
   }
 
-  private async attempt(session: ChatSession, due: DueNotification, isOld: boolean): Promise<void> {
+  private async attempt(session: ChatSession, due: DueNotification): Promise<void> {
     const { channel, id, person, kind, sent } = due;
     const attempt = new AbortController();
     const page = kind === 'page' ? sent[0]?.position : undefined;
@@ -247,8 +228,7 @@ export class OutboxSender {
     // An attempt that this gateway has aborted says nothing about the service. If its page is still due, the next poll has it.
     if (outcome.result === 'accepted' || !attempt.signal.aborted) {
       this.noteOutcome(due, outcome);
-      const report = reportOf(due, outcome);
-      await session.post(isOld ? downgradeReport(report, kind) : report);
+      await session.post(reportOf(due, outcome));
     } else if (isPagerService(channel))
       await session.post({ ...reportOf({ ...due, sent: [], ended: [] }, SKIPPED), aborted: sent[0] });
     this.inFlight.delete(id);

@@ -18,7 +18,7 @@ export interface WatchdogOptions {
   readonly ping: () => Promise<void>;
   /** The name of this gateway's host, for the health check. */
   readonly host: string;
-  readonly sender: Pick<OutboxSender, 'post'>;
+  readonly sender: Pick<OutboxSender, 'session'>;
   readonly machine: Pick<Machine, 'clock' | 'timers'>;
   readonly log: Logger;
 }
@@ -53,11 +53,12 @@ export class Watchdog {
   private async attempt(): Promise<string> {
     const { ping, sender, host } = this.options;
     const problem = this.failures > 1 && clipped(this.pingProblem, MAX_PROBLEM_UNITS);
-    const outcome = await sender.post({ type: 'check-paging', failure: problem ? { host, problem } : undefined });
+    const outcome = await sender.session?.post({
+      type: 'check-paging',
+      failure: problem ? { host, problem } : undefined,
+    });
     if (!outcome) return 'the servers refuse its session';
-    // The error `upgrading` also proves that the cluster commits. A server that cannot run the command yet commits a placeholder
-    // for it, and reports that error afterwards (ADR 26).
-    if (outcome.type === 'error' && outcome.code !== 'upgrading') return outcome.message;
+    if (outcome.type === 'error') return outcome.message;
     this.pingProblem = await ping().then(
       () => '',
       ({ message }: Error) => message,

@@ -17,7 +17,7 @@ export interface Credentials {
   readonly anonymous: boolean;
   /** The secret of an API token, or a generated password. At the first login it serves as the invitation code that registers `key`. */
   readonly code?: string | undefined;
-  readonly tokenSecret?: string;
+  readonly isToken?: boolean;
 }
 
 /** How long a disconnected anonymous user can reconnect as the same person. The servers keep such users for as long. */
@@ -37,8 +37,8 @@ export class Authenticator {
     // Accept an API token only with its `synod_` prefix, since otherwise it could be an ordinary password.
     const token = password.startsWith('synod_') ? parseToken(password) : undefined;
     if (token) {
-      const { code, tokenSecret } = identityOfToken(token.secret);
-      return { nick: '', key: keyOfToken(token.secret), anonymous: false, code, tokenSecret };
+      const { code, isToken } = identityOfToken(token.secret);
+      return { nick: '', key: keyOfToken(token.secret), anonymous: false, code, isToken };
     }
     const code = isMadePassword(password) ? password : undefined;
     return { nick: '', key: await keyOfPassword(this.secret, name, password), anonymous: false, code };

@@ -25,8 +25,8 @@ export interface ClusterView {
 export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
 
 export function connectOver(connection: ClusterConnection): Connect {
-  return ({ nick, key, anonymous, code = '', tokenSecret }, hooks) => {
-    const identity = { signer: signerOfKey(key), code, tokenSecret, nick, anonymous, named: nick !== '' && !anonymous };
+  return ({ nick, key, anonymous, code = '', isToken }, hooks) => {
+    const identity = { signer: signerOfKey(key), code, isToken, nick, anonymous, named: nick !== '' && !anonymous };
     // Keep the spreads last. Otherwise V8 creates a hidden class for each client's options, which wastes memory.
     return new Client({
       device: 'IRC',

@@ -44,7 +44,7 @@ export interface StandbyOptions extends DeliveryOptions {
   readonly isServing: () => boolean;
   /** Asks all hosts whether one of them is ready. It never rejects, and takes at most a few seconds. */
   readonly isAnyHostReady: () => Promise<boolean>;
-  /** The gateway's own session; undefined while it has none, or until all servers are upgraded. */
+  /** The gateway's own session; undefined while it has none. */
   readonly session: () => Pick<ChatSession, 'query' | 'post'> | undefined;
   /** No method throws. `wasRemoved` is true once after somebody else has deleted the file, as a restore does. */
   readonly file: { load(): Saved | undefined; save(saved: Saved): void; wasRemoved?(): boolean };

@@ -65,8 +65,6 @@ export class WebConnection implements Handler {
   private isOpening = false;
   /** How many times the client has resent its unanswered login, at the cost of its rate limit. A new code or passkey is not a resend. */
   private retries = 0;
-  /** After `bad-proof`, a 0.5.0 client retries its login without signing the URL. One such retry per connection is not rate-limited. */
-  private freeRetry: 'unused' | 'due' | 'used' = 'unused';
   /** The client's login request (`open`), if the login rate limit has delayed it. */
   private throttled: { readonly line: string; readonly dequeue: () => void } | undefined;
   /** Whether the web app was last told that this gateway has no server. `problemTicks` counts the ticks for which it has had none. */
@@ -103,8 +101,6 @@ export class WebConnection implements Handler {
       // Prefer the URL in the gateway's own configuration. While the URL is being changed, the balancer may still report the old one.
       url: url && baseUrlOf(baseLink?.() ?? url),
       version: PROTOCOL_VERSION,
-      bindsLogins: url !== undefined,
-      takesBinary: true,
     };
     this.output.send(JSON.stringify(greeting));
     if (this.first === 'info-request') this.onProbe();
@@ -171,8 +167,7 @@ export class WebConnection implements Handler {
     // A known device skips the rate limit only without a code or passkey. Otherwise a member could guess others' codes without limit.
     const exempt = !request.passkey && request.code === '' ? this.key : '';
     this.takeThrottled();
-    if (exempt && this.freeRetry === 'due') this.freeRetry = 'used';
-    else if (!throttle.mayTry(exempt, this.address, machine.clock.monotonicMs())) {
+    if (!throttle.mayTry(exempt, this.address, machine.clock.monotonicMs())) {
       this.throttled = { line, dequeue: throttle.enqueue(this.address, () => this.retryThrottled()) };
       return undefined;
     }
@@ -220,7 +215,6 @@ export class WebConnection implements Handler {
     // because anybody who knows the device's public key can send one.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
       this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted, 1 + this.retries);
-    else if (this.freeRetry === 'unused') this.freeRetry = 'due';
   }
 
   /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */

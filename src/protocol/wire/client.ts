@@ -41,6 +41,7 @@ import {
   type Of,
   oneOf,
   optional,
+  RETIRED,
   record,
   type Schema,
   text,
@@ -53,7 +54,6 @@ import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './eve
 import { MAX_LOGIN_BYTES, MAX_LOGIN_GROUPS, MAX_REQUEST_BYTES, MAX_REQUEST_VALUES, MAX_SENT_BYTES } from './limits';
 import { packPayload, unpackPayload } from './msgpack';
 import { OutboxAnswer, OutboxRequest } from './outbox';
-import { MailsAnswer, MailsRequest, PushesAnswer, PushesRequest } from './outbox-of-0.5';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { AttachRequest, RelayMessage, RelayRequest } from './relay';
 import { SyncMessage, SyncRequest } from './sync';
@@ -178,8 +178,7 @@ const ExportCursor = record({ room: count, index: count });
 export type ExportCursor = Of<typeof ExportCursor>;
 /**
  * The cursors' `room` at which the other parts of an export begin. Their pages have lines of text in `profile`. The IDs of
- * rooms are times or fencing numbers, and stay below these values. So a server of 0.5.0 answers with an empty last page
- * that lacks `profile`.
+ * rooms are times or fencing numbers, and stay below these values.
  */
 export const EXPORT_PARTS = { activity: 2 ** 51, account: 2 ** 52 } as const;
 
@@ -212,7 +211,7 @@ export const ClientRequest = union(
   typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count, ticket: optional(text) }),
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
-  PushesRequest,
+  RETIRED,
   /**
    * Requests replies in the thread of message `index`. If `after` is set, these are the first replies after that
    * message. Otherwise they are the last replies before message `before`, or the newest replies if `before` is 0.
@@ -225,7 +224,7 @@ export const ClientRequest = union(
   /** Requests a `login-challenge`. A client sends this as the payload of its `hello` frame, to save a round trip. */
   typed('prelogin', {}),
   LoginRequest,
-  MailsRequest,
+  RETIRED,
   /**
    * Requests a page of one person's messages for a data export. `grant` is the log position of the `export-person`
    * command that authorized the export (ADR 91).
@@ -403,7 +402,7 @@ export const ServerMessage = union(
   typed('stored', { id: count, chunks: count, chunkBytes: countFrom(1), previewBytes: count }),
   /** The response to `content`, possibly shorter than requested. `media` and `size` are the media type and the total length. */
   typed('content', { id: count, media: text, size: count, bytes }),
-  PushesAnswer,
+  RETIRED,
   /** Prompts a gateway to poll again, because the response to `outbox` may have changed. */
   typed('pushes-due', {}),
   /**
@@ -417,12 +416,9 @@ export const ServerMessage = union(
   SidebarChanged,
   SyncMessage,
   RelayMessage,
-  /**
-   * Like `challenge`, but the client may answer it with `login`. `bindsLogins` exists for clients of Synod 0.5.0, and
-   * tells them that the chat has a URL to include in their signature.
-   */
-  typed('login-challenge', { nonce: bytesOf(NONCE_BYTES), bindsLogins: flag }),
-  MailsAnswer,
+  /** Like `challenge`, but the client may answer it with `login`. Nothing reads `unused`, but a message's fields cannot change. */
+  typed('login-challenge', { nonce: bytesOf(NONCE_BYTES), unused: flag }),
+  RETIRED,
   /** The response to `export`. Only the first page of the messages has the profile and photo, and the last has no `next`. */
   typed('export', {
     id: count,
@@ -435,7 +431,7 @@ export const ServerMessage = union(
   OutboxAnswer,
   /** Prompts a gateway to ask for its standby list at once, because who is paged has changed (ADR 104). */
   typed('standby-due', {}),
-  /** Prompts a gateway to poll at once, because somebody has been paged. A gateway of 0.5.0 does not get it. */
+  /** Prompts a gateway to poll at once, because somebody has been paged. */
   typed('page-due', {}),
 );
 export type ServerMessage = Of<typeof ServerMessage>;

@@ -34,21 +34,18 @@ import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
 /** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
-export const PROTOCOL_VERSION = 21;
+export const PROTOCOL_VERSION = 22;
 /** The protocol version of the previous release. `hello` and a server's heartbeat carry it, so that the previous release accepts them. */
-export const OLDEST_VERSION = 20;
+export const OLDEST_VERSION = 21;
 /**
- * The lowest version that a message may carry. The previous release sends its own `OLDEST_VERSION`, which is one below ours.
- * Payloads to and from clients carry this version too, so that every client whose `hello` is accepted can decode them.
+ * The lowest version of a client or server that is let in. The previous release announces its own `OLDEST_VERSION`, which is one
+ * below ours.
  */
-export const LOWEST_WIRE_VERSION = OLDEST_VERSION - 1;
+export const LOWEST_ANNOUNCED_VERSION = OLDEST_VERSION - 1;
 
-export function versionsUpTo(newest: number): string {
-  return `${LOWEST_WIRE_VERSION} to ${newest}`;
-}
-
-export function isSupportedVersion(version: number, newest = PROTOCOL_VERSION): boolean {
-  return version >= LOWEST_WIRE_VERSION && version <= newest;
+/** Whether a client's `hello` or a server's heartbeat comes from this release or the previous one. */
+export function isSupportedVersion(announced: number): boolean {
+  return announced >= LOWEST_ANNOUNCED_VERSION && announced <= PROTOCOL_VERSION;
 }
 
 const Assignment = countTo(2 ** 32 - 1);
@@ -60,7 +57,7 @@ export type Token = number;
 
 export const NO_PAYLOAD = new Uint8Array(0);
 
-/** Only the name of a rehearsal has a `~`, so version 0.5.0 cannot talk to one (ADR 108). */
+/** Only the name of a rehearsal has a `~` (ADR 108). */
 const ClusterName = textLike(/^[\w.~-]{0,64}$/, 'the name of a cluster');
 /** Identifies a running process: 16 random hexadecimal digits. */
 const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');
@@ -120,7 +117,7 @@ export function refuseHello(
   maxClients: number,
 ): string | undefined {
   if (!isSupportedVersion(hello.version))
-    return `this cluster speaks protocol version ${versionsUpTo(PROTOCOL_VERSION)}, not ${hello.version}; reload the web app, or update synod`;
+    return `this cluster speaks protocol version ${LOWEST_ANNOUNCED_VERSION} to ${PROTOCOL_VERSION}, not ${hello.version}; reload the web app, or update synod`;
   if (hello.cluster !== '' && hello.cluster !== cluster) return `this is cluster ${cluster}, not ${hello.cluster}`;
   return clients >= maxClients ? `the cluster is full: ${clients} clients` : undefined;
 }
@@ -255,7 +252,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
   'duplicate-server':
     'a server with this id is running already; stop that one first, or start this one with another id',
   'other-cluster': 'it belongs to another cluster; give balancer and servers the same configuration',
-  'other-version': 'it speaks another version of the protocol; upgrade one version of synod at a time',
+  'other-version': 'its version of Synod is too far from that of the balancer; install the same version on all hosts',
 };
 
 export const ToServer = union(

@@ -5,14 +5,8 @@ export interface GatewayGreeting<Limits> {
   readonly limits: Limits;
   /** The chat's URL, if it has one. */
   readonly url?: string | undefined;
-  /** The gateway's protocol version. Gateways of 0.5.0 leave it out. */
-  readonly version?: number;
-  /**
-   * This and the next field exist only for clients of Synod 0.5.0, which otherwise would not sign the URL at login or
-   * send binary messages.
-   */
-  readonly bindsLogins: boolean;
-  readonly takesBinary: true;
+  /** The gateway's protocol version. */
+  readonly version: number;
 }
 
 /** Joins a client's two frames into a binary WebSocket message. Its first byte is 0, which distinguishes it from a text line. */

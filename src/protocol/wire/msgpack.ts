@@ -1,7 +1,7 @@
 /** The only module that uses msgpackr. It packs arrays, and unpacks only bytes that `scan` has validated. */
 import { Packr, Unpackr } from 'msgpackr';
 import { fromRow, isCount, type Schema, SchemaError, toRow } from '../../lib/schema';
-import { isSupportedVersion, LOWEST_WIRE_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
+import { PROTOCOL_VERSION } from './frames';
 import { MAX_PAYLOAD_BYTES, MAX_VALUES } from './limits';
 import { scan } from './scan';
 
@@ -69,12 +69,18 @@ function restoreBoms(row: readonly unknown[], bomTexts: readonly Uint8Array[]): 
 
 // ---- Payloads -----------------------------------------------------------------------------------------------------
 
+/**
+ * The version in the payloads of clients and tools, and in those to clients. It does not rise with `OLDEST_VERSION`, because the
+ * previous release sends it too. A client that is too old is refused at its `hello`.
+ */
+export const LOWEST_PAYLOAD_VERSION = 19;
+
 /** Encodes a payload: the protocol version and the cluster name, followed by the fields of the message. */
 export function packPayload<Value>(
   cluster: string,
   schema: Schema<Value>,
   value: Value,
-  version = LOWEST_WIRE_VERSION,
+  version = LOWEST_PAYLOAD_VERSION,
 ): Buffer {
   return pack([version, cluster, ...toRow(schema, value)]);
 }
@@ -92,8 +98,8 @@ export function unpackPayload<Value>(
 ): Value | Bad {
   const read = ([version, name, ...row]: readonly unknown[]): Value | Bad => {
     if (!isCount(version)) return { bad: 'no version' };
-    if (!isSupportedVersion(version, newest))
-      return { bad: `protocol version ${version}, not ${versionsUpTo(newest)}` };
+    if (version < LOWEST_PAYLOAD_VERSION || version > newest)
+      return { bad: `protocol version ${version}, not ${LOWEST_PAYLOAD_VERSION} to ${newest}` };
     return name === cluster ? fromRow(schema, row, 'message') : { bad: 'of another cluster' };
   };
   return unpack(bytes, read, bounds);

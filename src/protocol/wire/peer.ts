@@ -4,15 +4,9 @@
  */
 
 import { Rescue } from '../../chat/features/accounts/people';
-import {
-  BackupHealth,
-  BackupReport,
-  HEALTH_FIELDS,
-  MAX_BACKUP_SUBJECTS,
-  REPORT_FIELDS,
-} from '../../chat/values/backup-report';
+import { BackupHealth, BackupReport, MAX_BACKUP_SUBJECTS } from '../../chat/values/backup-report';
 import { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
-import { MemberChange, Ticket, VERSION_0_6 } from '../../chat/values/cluster';
+import { MemberChange, Ticket } from '../../chat/values/cluster';
 import { CoverageGap } from '../../chat/values/coverage';
 import { DiskEvent } from '../../chat/values/disk-events';
 import { Tip } from '../../chat/values/epochs';
@@ -29,6 +23,7 @@ import {
   type Of,
   oneOf,
   optional,
+  RETIRED,
   record,
   text,
   textLike,
@@ -38,7 +33,7 @@ import {
 import { Ballot, MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { PaxosMessage, type Prepare } from '../../paxos/messages';
 import { SERVER_STATES } from './client';
-import { LOWEST_WIRE_VERSION, PADDING, Padding } from './frames';
+import { PADDING, Padding } from './frames';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
 
 // ---- The status of a server ---------------------------------------------------------------------------------------
@@ -113,16 +108,8 @@ const StatusReply = typed('StatusReply', { status: ServerStatus });
 
 /**
  * Asks for the disk events (data loss, revert, repair) that no admin has acknowledged, and for the state of the backups. If `report` is
- * set, the server proposes to record that backup result in the log. Requires protocol version 20.
+ * set, the server proposes to record that backup result in the log.
  */
-const HealthRequest = typed('HealthRequest', { report: optional(record(REPORT_FIELDS)) });
-
-const HealthReply = typed('HealthReply', {
-  incidents: listOf(DiskEvent),
-  backups: listOf(record(HEALTH_FIELDS), MAX_BACKUP_SUBJECTS),
-});
-
-/** Like `HealthRequest` and its reply, with the figures of the backups. Requires a server that supports protocol version 21. */
 const FullHealthRequest = typed('FullHealthRequest', { report: optional(BackupReport) });
 
 const FullHealthReply = typed('FullHealthReply', {
@@ -130,7 +117,7 @@ const FullHealthReply = typed('FullHealthReply', {
   backups: listOf(BackupHealth, MAX_BACKUP_SUBJECTS),
 });
 
-/** Asks which webhooks' pages would not reach those on call, and which channels work. Requires protocol version 21. */
+/** Asks which webhooks' pages would not reach those on call, and which channels work. */
 const CoverageRequest = typed('CoverageRequest', {});
 
 const CoverageReply = typed('CoverageReply', {
@@ -197,7 +184,7 @@ const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
 const RoundTrip = record({ server: ServerId, ms: count });
 export type RoundTrip = Of<typeof RoundTrip>;
 
-/** Asks for the round-trip times that the last `CheckupRequest` measured. Requires protocol version 20. */
+/** Asks for the round-trip times that the last `CheckupRequest` measured. */
 const RoundTripsRequest = typed('RoundTripsRequest', {});
 
 const RoundTripsReply = typed('RoundTripsReply', { roundTrips: listOf(RoundTrip, MAX_SERVERS) });
@@ -298,7 +285,7 @@ export const MAX_TYPING = 32;
 const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
 export type Typing = Of<typeof Typing>;
 
-/** Asks all servers to test now whether their links pass large packets (ADR 78). Requires protocol version 20. */
+/** Asks all servers to test now whether their links pass large packets (ADR 78). */
 const ProbeLinks = typed('ProbeLinks', {});
 export type ProbeLinks = Of<typeof ProbeLinks>;
 
@@ -307,7 +294,7 @@ export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | NoLo
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
-/** A Prepare with its sender's incarnation number. From protocol version 21 on, the codec sends a Prepare in this form, and converts it back. */
+/** A Prepare with its sender's incarnation number. The codec sends a Prepare in this form, and converts it back. */
 const FullPrepare = typed('FullPrepare', { ballot: Ballot, from: count, incarnation: count });
 
 /** Add new messages at the end, because a message's type is encoded as its index. */
@@ -329,8 +316,8 @@ export const PeerMessage = union(
   RescueRequest,
   RescueReply,
   Typing,
-  HealthRequest,
-  HealthReply,
+  RETIRED,
+  RETIRED,
   ProbeLinks,
   RoundTripsRequest,
   RoundTripsReply,
@@ -374,9 +361,9 @@ export type PeerCodec = ReturnType<typeof createPeerCodec>;
 /** @param newestVersion the newest protocol version that the codec accepts */
 export function createPeerCodec(cluster: string, newestVersion?: number) {
   return {
-    /** @param version the protocol version, by default the oldest. Receivers that do not support it drop the message */
-    encodePeer: (envelope: PeerEnvelope, version = LOWEST_WIRE_VERSION) =>
-      packPayload(cluster, PeerEnvelope, toWire(envelope, version), version),
+    /** @param version the protocol version, by default the lowest. Receivers that do not support it drop the message */
+    encodePeer: (envelope: PeerEnvelope, version?: number) =>
+      packPayload(cluster, PeerEnvelope, toWire(envelope), version),
     decodePeer: (payload: Uint8Array): PeerEnvelope | Bad => {
       const envelope = unpackPayload(cluster, PeerEnvelope, payload, undefined, newestVersion);
       return 'bad' in envelope ? envelope : fromWire(envelope);
@@ -384,9 +371,9 @@ export function createPeerCodec(cluster: string, newestVersion?: number) {
   };
 }
 
-function toWire(envelope: PeerEnvelope, version: number): WireEnvelope {
+function toWire(envelope: PeerEnvelope): WireEnvelope {
   const { message } = envelope;
-  if (message.type !== 'Prepare' || message.incarnation === undefined || version < VERSION_0_6) return envelope;
+  if (message.type !== 'Prepare' || message.incarnation === undefined) return envelope;
   return { ...envelope, message: { ...message, type: 'FullPrepare', incarnation: message.incarnation } };
 }
 

@@ -45,7 +45,7 @@ const ToGateway = union(
 );
 export type ToGateway = Of<typeof ToGateway>;
 
-/** A `refund` for this channel is a mark, which the gateway echoes. No client has this number, so a gateway of 0.5.0 ignores it. */
+/** A `refund` for this channel is a mark, which the gateway echoes. No client has this number. */
 export const MARK_CHANNEL = 0;
 
 /**

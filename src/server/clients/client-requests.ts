@@ -13,7 +13,6 @@ import { budgetOwnerOf } from '../../chat/rules/budgets';
 import { isGatewaySession } from '../../chat/rules/feature';
 import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/rules/visibility';
 import type { Room } from '../../chat/state/rooms';
-import { VERSION_0_6 } from '../../chat/values/cluster';
 import { type EventRun, runOf } from '../../chat/values/events';
 import type { PersonKey, SessionId } from '../../chat/values/ids';
 import { fold } from '../../chat/values/names';
@@ -33,7 +32,6 @@ import {
   type WireRun,
 } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
-import { downgradeAnswer, upgradeRequest } from '../../protocol/wire/outbox-of-0.5';
 import type { History } from '../../store/history/history';
 import { firstMessage, positionOf, type RoomSpan } from '../../store/history/message-lookup';
 import { isMessage, MAX_LATER, type Missed, readMissed, thinned } from '../../store/history/reading';
@@ -231,8 +229,6 @@ export class ClientRequests {
       case 'place':
         return this.onPlace(client, request, done);
       case 'outbox':
-      case 'pushes':
-      case 'mails':
         return this.onOutbox(client, request, done);
       case 'typing':
         this.typing.onClient(client, request.room, request.on);
@@ -579,19 +575,12 @@ export class ClientRequests {
     });
   }
 
-  private onOutbox(client: AssignedClient, poll: RequestOf<'outbox' | 'pushes' | 'mails'>, done: Done): void {
-    const { id, type } = poll;
-    // The gateway could not report its attempts yet. The error makes it poll and report as 0.5.0 does.
-    if (type === 'outbox' && !this.context.chat.isEnabled(VERSION_0_6)) {
-      this.sendError(client, id, 'upgrading', 'this poll is not available until all servers are upgraded');
-      return done(0);
-    }
-    const request = type === 'outbox' ? poll : upgradeRequest(poll);
-    this.outbox.onQuery(client, request, type === 'outbox');
+  private onOutbox(client: AssignedClient, request: RequestOf<'outbox'>, done: Done): void {
+    this.outbox.onQuery(client, request);
     const reading = () => this.outbox.read(client, request);
-    this.read(client, id, done, reading, (work) => {
+    this.read(client, request.id, done, reading, (work) => {
       const { answer, lookedAt } = this.outbox.answer(client, request, work, (runs) => this.shown(runs));
-      this.context.sendTo(client, type === 'outbox' ? answer : downgradeAnswer(answer, type));
+      this.context.sendTo(client, answer);
       return STEP_BYTES * lookedAt;
     });
   }
@@ -660,7 +649,7 @@ export class ClientRequests {
 
 function isForGateways(request: ClientRequest): boolean {
   if (request.type === 'query') return QUERIES.get(request.what)?.isForGateways === true;
-  return request.type === 'outbox' || request.type === 'pushes' || request.type === 'mails';
+  return request.type === 'outbox';
 }
 
 function formatNotFound(room: string, index: number): string {

@@ -15,7 +15,6 @@ import { type Person, wasMember } from '../../chat/state/people';
 import { conversationKey, type Room } from '../../chat/state/rooms';
 import type { ChatState } from '../../chat/state/state';
 import type { Actor } from '../../chat/values/actor';
-import { VERSION_0_6 } from '../../chat/values/cluster';
 import { type ChatEvent, type EventRun, eventsOf, IMPORT_ROUND, runOf } from '../../chat/values/events';
 import { isConversation } from '../../chat/values/names';
 import { utf8Length } from '../../chat/values/text';
@@ -119,8 +118,6 @@ interface ExportPage {
 
 export function* readExport(context: ServerContext, grant: Grant, from: ExportCursor): Work<ExportPage> {
   if (from.room < EXPORT_PARTS.activity) return yield* readMessages(context, grant, from);
-  // Until the upgrade is complete, the person is told only that their messages and files were exported.
-  if (!context.chat.isEnabled(VERSION_0_6)) return { runs: [], hasLoss: false };
   const page =
     from.room < EXPORT_PARTS.account ? yield* readActivity(context, grant, from) : readAccount(context, grant, from);
   return { runs: [], hasLoss: false, text: '', ...page };

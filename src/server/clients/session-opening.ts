@@ -58,8 +58,7 @@ export class Openings {
     client.nonce ??= options.randomBytes(NONCE_BYTES);
     const { nonce } = client;
     if (!isPrelogin) return this.context.sendTo(client, { type: 'challenge', nonce });
-    const bindsLogins = Boolean(options.loginUrls?.().length);
-    this.context.sendTo(client, { type: 'login-challenge', nonce, bindsLogins });
+    this.context.sendTo(client, { type: 'login-challenge', nonce, unused: false });
   }
 
   onOpen(client: AssignedClient, request: OpenRequest | LoginRequest): void {

@@ -1,7 +1,7 @@
 /**
  * Expires old direct messages that the regular retention sweep cannot find (ADR 90). That sweep relies on retention
- * marks, each of which records a room's last message at a certain time. Some messages, such as those written before
- * version 0.5.0, are covered by no mark. For these, the leader reads their times from the history and proposes their
+ * marks, each of which records a room's last message at a certain time. Some messages, such as those stored in
+ * data format 20, are covered by no mark. For these, the leader reads their times from the history and proposes their
  * expiry.
  */
 

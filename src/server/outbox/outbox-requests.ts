@@ -51,7 +51,6 @@ interface Gateway {
   known: string;
   /** Whether the gateway has polled since it was last sent `pushes-due`. */
   isWaiting: boolean;
-  readonly isUpgraded: boolean;
   /** The backlog of each channel that this gateway sends. */
   readonly backlogs: ReadonlyMap<ChannelName, Backlog>;
 }
@@ -103,9 +102,9 @@ export class OutboxRequests {
         continue;
       }
       const { backlogs } = gateway;
-      if (isStandbyDue && gateway.isUpgraded) sendTo(client, { type: 'standby-due' });
+      if (isStandbyDue) sendTo(client, { type: 'standby-due' });
       for (const { people } of backlogs.values()) for (const person of touched) people.add(person);
-      if (isPageDue && gateway.isUpgraded && backlogs.size > 0) this.announcePage(client);
+      if (isPageDue && backlogs.size > 0) this.announcePage(client);
       const hasWork =
         (backlogs.size > 0 && touched.length > 0) ||
         (backlogs.has('web-push') && size > 0 && runs.length > 0) ||
@@ -122,15 +121,14 @@ export class OutboxRequests {
     this.context.sendTo(client, { type: 'page-due' });
   }
 
-  /** @param isUpgraded false if the poll was that of 0.5.0 */
-  onQuery(client: AssignedClient, { channels }: OutboxRequest, isUpgraded: boolean): void {
+  onQuery(client: AssignedClient, { channels }: OutboxRequest): void {
     const { chat, options } = this.context;
     const before = this.gateways.get(client)?.backlogs;
     // A rehearsal hands out no notifications. The server decides that, because any gateway can send Web Push without a setting.
     const allowed = options.cluster === REHEARSAL ? [] : channels;
     const sent = allowed.filter((channel) => senderOf(chat, channel) === client.session);
     const backlogs = new Map(sent.map((channel) => [channel, before?.get(channel) ?? new Backlog(channel, chat)]));
-    this.gateways.set(client, { known: this.situation(), isWaiting: true, isUpgraded, backlogs });
+    this.gateways.set(client, { known: this.situation(), isWaiting: true, backlogs });
   }
 
   *read(client: AssignedClient, { after, inFlight }: OutboxRequest): Work<OutboxWork> {

@@ -2,6 +2,7 @@
  * A server's part in upgrades and membership changes. The leader enables a protocol version once all members support it. Each
  * server reports its readiness to `synod members`, and proposes the change that this command sends (member-change.ts).
  */
+import { formatOf } from '../../chat/values/cluster';
 import { hasLogId } from '../../chat/values/log-id';
 import type { Change, Ticket } from '../../paxos/members';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -23,7 +24,7 @@ export class Members {
   private readonly connected = new Set<number>();
   private hasRequestedTicket = false;
   /** The protocol version that the data folder's format is known to be marked with. */
-  private folderVersion = OLDEST_VERSION;
+  private folderVersion = 0;
   private proposeDueMs = 0;
   /** When the server last checked whether it is receiving the log (`warnIfLost`), and how many rounds were committed then. */
   private lastCheck: { readonly atMs: number; readonly committed: number } | undefined;
@@ -78,14 +79,15 @@ export class Members {
   }
 
   /**
-   * Marks the data folder with the new format once the cluster has enabled this server's protocol version. Until then,
-   * an older version must still be able to open the folder. Call this after each round too, because enabling a version
-   * takes a snapshot that the older version cannot read.
+   * Marks the data folder with the format of the protocol version that the log has enabled. Until a switch, the previous release
+   * must still be able to open the folder. Call this after each round too, because enabling a version takes a snapshot that
+   * older releases cannot read.
    */
   maybeRaiseFormat(): void {
-    if (this.version < this.maxVersion || this.version <= this.folderVersion) return;
-    this.folderVersion = this.version;
-    this.context.send({ type: 'raiseFormat' });
+    const { version } = this.context.chat.cluster;
+    if (version <= this.folderVersion) return;
+    this.folderVersion = version;
+    this.context.send({ type: 'raiseFormat', format: formatOf(version) });
   }
 
   /** Proposes a membership change. The proposal may be lost, so the requester has to retry. */

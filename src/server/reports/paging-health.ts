@@ -6,7 +6,6 @@ import { channelHealth } from '../../chat/features/outbox/channel-health';
 import { senderOf } from '../../chat/features/outbox/senders';
 import type { ChatState } from '../../chat/state/state';
 import type { ChannelHealth, WatchdogFailure } from '../../chat/values/channel-health';
-import { VERSION_0_6 } from '../../chat/values/cluster';
 import type { CoverageGap } from '../../chat/values/coverage';
 import type { ChannelName } from '../../chat/values/outbox';
 import { type OutboxFigures, outboxFigures } from './outbox-figures';
@@ -32,9 +31,7 @@ export class PagingHealthCache {
   /** Since when this server has seen each channel without a gateway. */
   private readonly absentSinceMs = new Map<ChannelName, number>();
 
-  /** @returns undefined until all servers are upgraded, because the rules of 0.5.0 know no coverage */
-  read(chat: ChatState, nowMs: number, logTime: number): PagingHealth | undefined {
-    if (!chat.isEnabled(VERSION_0_6)) return undefined;
+  read(chat: ChatState, nowMs: number, logTime: number): PagingHealth {
     if (!this.latest || nowMs >= this.latest.atMs + REUSE_MS) {
       const channels = channelHealth(chat).map((one) => this.allowForRestart(chat, one, nowMs));
       const ofPages = { gaps: coverageGaps(chat), reported: reportedProblems(chat), logTime };

@@ -15,8 +15,6 @@ const TOOL_MESSAGES = [
   'MembersReply',
   'RescueRequest',
   'RescueReply',
-  'HealthRequest',
-  'HealthReply',
   'RoundTripsRequest',
   'RoundTripsReply',
   'CoverageRequest',

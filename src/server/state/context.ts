@@ -130,8 +130,8 @@ export type ServerEffect =
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
   /** Verify what a passkey has signed. Pass `login` and the result to `ServerCore.onVerified`. */
   | { readonly type: 'verify'; readonly assertion: Assertion; readonly login: Login }
-  /** Mark the data folder with the current format version (`Storage.raiseFormat`). */
-  | { readonly type: 'raiseFormat' }
+  /** Mark the data folder with the format of its log (`Storage.raiseFormat`). */
+  | { readonly type: 'raiseFormat'; readonly format: number }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing | ProbeLinks }
   | { readonly type: 'request'; readonly to: number; readonly message: PaxosRequest | RestoreMessage }
   | {

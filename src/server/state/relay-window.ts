@@ -25,7 +25,7 @@ export class RelayWindow {
   private lastMark = { bytes: 0, atMs: Number.NEGATIVE_INFINITY };
   /** The mark whose round trip is being measured. */
   private timedMark: typeof this.lastMark | undefined;
-  /** The quickest round trip so far. It stays undefined for a gateway of 0.5.0, which confirms nothing. */
+  /** The quickest round trip so far; undefined until the gateway has confirmed its first mark. */
   private quickestMs: number | undefined;
   private isPaused = false;
   private pausedAtMs = Number.NEGATIVE_INFINITY;

@@ -21,9 +21,9 @@ import { systemFailure } from './failures';
 import { failure, type Note, StorageError, type StorageIdentity } from './storage';
 
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
-export const FORMAT = 22;
-/** The oldest format that can be opened. A folder keeps its old format until the cluster commits the upgrade to its log. */
-export const OLDEST_FORMAT = 21;
+export const FORMAT = 23;
+/** The oldest format that can be opened. Never raise it. A folder keeps its format until the cluster commits the upgrade to its log. */
+export const OLDEST_FORMAT = 20;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';
@@ -115,9 +115,10 @@ export async function writeOwner(
   identity: StorageIdentity,
   state: OwnerState,
   folder = '',
+  format = FORMAT,
 ): Promise<void> {
   const { cluster, server, members } = identity;
-  const text = `${JSON.stringify({ format: FORMAT, cluster, server, members, state })}\n`;
+  const text = `${JSON.stringify({ format, cluster, server, members, state })}\n`;
   try {
     await disk.remove(`${folder}${UNFINISHED}`);
     await using(await disk.open(`${folder}${UNFINISHED}`, true), async (file) => {
@@ -131,10 +132,10 @@ export async function writeOwner(
   }
 }
 
-/** Writes the current `FORMAT` to owner.json, so that older versions refuse the folder. @throws StorageError */
-export async function raiseFormat(disk: Disk, place: string): Promise<void> {
+/** Raises the format in owner.json, so that older versions refuse the folder. Never lowers it. @throws StorageError */
+export async function raiseFormat(disk: Disk, place: string, format: number): Promise<void> {
   const owner = await readOwner(disk, place);
-  await writeOwner(disk, place, owner, owner.state);
+  if ((await readJson(disk, OWNER)).format < format) await writeOwner(disk, place, owner, owner.state, '', format);
 }
 
 /**
@@ -174,7 +175,7 @@ function otherFormat(place: string, format: number): StorageError {
     format > FORMAT
       ? 'which is newer than this version of Synod; install the newer version again. ' +
         `If no newer version has ever run here, ${OWNER} is damaged: delete it, and the server writes it again`
-      : 'which is too old for this version of Synod; upgrade through 0.5.0 first (docs/how-to/upgrade.md)';
+      : 'which is too old for this version of Synod; export them with the old version, and import that (docs/how-to/upgrade.md)';
   return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);
 }
 

@@ -5,7 +5,7 @@
  *   value   round f64 · counter of the ballot f64 · its server u16 · length u32 · bytes
  *
  * The metadata (a JSON array) is the complete Paxos state at the time of the write. The first value is a marker, not a
- * vote: its round is -1, and its counter is one above the highest round ever written. Frames written by Synod 0.4.0
+ * vote: its round is -1, and its counter is one above the highest round ever written. Frames of format 20
  * lack this marker. Numbers are big-endian.
  *
  * The seed is a random number with which every frame of a journal begins, and frames are found by searching for it. It
@@ -136,8 +136,8 @@ export function metadataOf({ bytes, at, valuesAt }: Frame): Metadata {
 }
 
 /**
- * One above the highest round that was written up to and including this frame. Undefined if Synod 0.4.0 wrote the
- * frame, because that version did not record it.
+ * One above the highest round that was written up to and including this frame. Undefined for a frame of
+ * format 20, which does not record it.
  */
 export function logEndOf({ bytes, valuesAt, end }: Frame): Round | undefined {
   return valuesAt < end && bytes.readDoubleBE(valuesAt) === END_OF_LOG ? bytes.readDoubleBE(valuesAt + 8) : undefined;

@@ -387,7 +387,7 @@ export class Journal {
   }
 
   private keyOf(name: string, seed: Buffer): FileKey {
-    // The prefix 'journal' makes the checksums differ from those that Synod 0.3.0 wrote. A journal in that old format
+    // The prefix 'journal' makes the checksums differ from those of format 19. A journal in that old format
     // is thus rejected even if its folder has lost owner.json, which records the format.
     return { seed, sum: crc32(seed, crc32(`journal ${JSON.stringify(this.options.identity)} ${name}`)) };
   }

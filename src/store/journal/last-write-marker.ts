@@ -30,7 +30,7 @@ export class LastWriteMarker {
     private slot: number,
     /**
      * A copy of the random prefix with which all frames of the journal begin. Undefined before the journal's first
-     * write, and if Synod 0.4.0 wrote the marker.
+     * write, and in a marker of format 20.
      */
     public seed?: Buffer,
   ) {}

@@ -251,9 +251,9 @@ class ServerStorage extends KeptFiles implements Storage {
     if (this.lock.isInPlace()) await this.writing(() => writeNote(this.disk, note, text)).catch(() => {});
   }
 
-  async raiseFormat(): Promise<void> {
+  async raiseFormat(format: number): Promise<void> {
     // In-memory storage has no journal and no owner.json to update.
-    if (this.journal) await this.writing(() => raiseFormat(this.disk, this.place));
+    if (this.journal) await this.writing(() => raiseFormat(this.disk, this.place, format));
   }
 
   async close(): Promise<void> {

@@ -92,8 +92,8 @@ export interface Storage {
    * losing such a file loses no chat data.
    */
   writeNote(note: Note, text?: string): Promise<void>;
-  /** Makes older versions of Synod refuse this folder. Called once the cluster has committed an upgrade. @throws StorageError */
-  raiseFormat(): Promise<void>;
+  /** Makes the versions of Synod that do not know this format refuse the folder. @throws StorageError */
+  raiseFormat(format: number): Promise<void>;
 
   /** The complete files of a kind, ascending by number. */
   list(kind: FileKind): Promise<readonly KeptFile[]>;

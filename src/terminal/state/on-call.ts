@@ -1,15 +1,13 @@
 /** The state of the On call screen (ADR 105), and the table of its keys, which also feeds the bottom line and the help. Pure. */
 
-import { queryOf } from '../../chat/api/queries';
 import type { OpenAlertRow } from '../../chat/values/schedules';
 import { isCommand } from '../../client/commands/input';
 import type { ClientEvent } from '../../client/session/events';
-import { noEffects, sendQuery } from '../../ui/effects';
+import { noEffects } from '../../ui/effects';
 import { errorNotice } from '../../ui/rooms';
 import { printableLine } from './cells';
 import { editOf, focusOf, type OnCallScreen, type WindowState, type WindowUpdated } from './state';
 
-const QUERY_ID = 'on call screen';
 /** The key that acknowledges all alerts that page the user. */
 export const ALL_KEY = 'Shift-A';
 
@@ -82,28 +80,20 @@ export function pagingAlerts({ alerts = [] }: OnCallScreen): readonly OpenAlertR
   return alerts.filter(({ pagesMe }) => pagesMe);
 }
 
-/** Opens the screen. A server of 0.5.0 never answers its subscriptions, so a query is sent too, whose error says why. */
 export function openOnCall(state: WindowState): WindowUpdated {
   const open = state.overlay?.type === 'on-call' && state.overlay;
-  return {
-    model: { ...state, overlay: { type: 'on-call', top: 0, page: 'alerts', selected: 0, ...open } },
-    effects: [sendQuery(queryOf('on-call'), QUERY_ID)],
-  };
+  return noEffects({ ...state, overlay: { type: 'on-call', top: 0, page: 'alerts', selected: 0, ...open } });
 }
 
 /** Stores the rows of the screen. @returns undefined for any event that is not about it */
 export function onOnCallEvent(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
   const { overlay: screen, chat } = state;
-  if (event.type !== 'answer' && event.type !== 'error') return undefined;
-  const isRows = event.type === 'answer' && event.isNews && (event.what === 'open-alerts' || event.what === 'on-call');
-  if (!isRows && event.id !== QUERY_ID) return undefined;
+  if (event.type !== 'answer' || !event.isNews) return undefined;
+  if (event.what !== 'open-alerts' && event.what !== 'on-call') return undefined;
   if (screen?.type !== 'on-call') return noEffects(state);
-  const problem = event.type === 'error' ? event.message : event.refusal;
-  if (problem) return noEffects({ ...state, overlay: undefined, chat: errorNotice(chat, problem) });
-  if (event.type === 'answer' && event.what === 'open-alerts')
-    return noEffects({ ...state, overlay: withAlerts(screen, event.rows) });
-  const groups = event.type === 'answer' && event.what === 'on-call' && isRows ? event.rows : screen.groups;
-  return noEffects({ ...state, overlay: { ...screen, ...(groups && { groups }) } });
+  if (event.refusal) return noEffects({ ...state, overlay: undefined, chat: errorNotice(chat, event.refusal) });
+  const overlay = event.what === 'open-alerts' ? withAlerts(screen, event.rows) : { ...screen, groups: event.rows };
+  return noEffects({ ...state, overlay });
 }
 
 /** Keeps the same alert selected when rows move. If it has ended, so does a question about it. */

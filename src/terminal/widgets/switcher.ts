@@ -16,10 +16,10 @@ import { counted, formatDuration } from '../../lib/format';
 import { countsOf } from '../../ui/attention';
 import { joinableNames } from '../../ui/completion';
 import { andThen, noEffects, sendQuery } from '../../ui/effects';
-import { goToMessage, goToPlace } from '../../ui/goto';
+import { goToMessage } from '../../ui/goto';
 import type { ChatModel } from '../../ui/model';
 import type { RoomModel } from '../../ui/room-model';
-import { findRoom, NO_ROOM, notice, requestedRoom, roomsOf } from '../../ui/rooms';
+import { findRoom, NO_ROOM, notice, roomsOf } from '../../ui/rooms';
 import { startSearch } from '../../ui/search';
 import { closeThread } from '../../ui/thread';
 import { type Choice, choiceToRun, generalActions, insertLink, messageActions, switchTo } from '../state/actions';
@@ -207,13 +207,6 @@ function choicesIn(chat: ChatModel, answer: AnswerEvent, profiles: readonly Prof
         isStale(chat, row) && 'stale',
       ),
       act: (now) => goToMessage(closeThread(now), row),
-    }));
-  // A server of 0.5.0 answers `/alerts` with these rows, which have no owners.
-  if (answer.what === 'alert-cards' && requestedRoom(chat, answer.args.room) === chat.current)
-    return answer.rows.map(({ index, title, severity, since, firing, stale, calling }) => ({
-      label: ageLabel({ severity, since }, chat.time),
-      note: noteOf(title, firing > 1 && counted(firing, 'alert'), calling && 'paging', stale && 'stale'),
-      act: (now) => goToPlace(closeThread(now), `#${index}`),
     }));
   if (answer.what !== 'devices') return [];
   const [, ...lines] = answerLines(answer).map((line) => line.trim());

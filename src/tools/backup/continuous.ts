@@ -6,6 +6,7 @@
  * frequent runs cheap.
  */
 
+import { formatOf } from '../../chat/values/cluster';
 import { Epochs } from '../../chat/values/epochs';
 import { beganFromBackup } from '../../chat/values/log-id';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -22,14 +23,7 @@ import { memoryStorage } from '../../store/journal/server-storage';
 import type { KeptFile } from '../../store/journal/storage';
 import { ROUNDS } from './destination';
 import type { Progress } from './folder';
-import {
-  backupFormatOf,
-  DAMAGED,
-  type Manifest,
-  nameOf,
-  type RestorePoint,
-  type RestorePoints,
-} from './restore-points';
+import { DAMAGED, type Manifest, nameOf, type RestorePoint, type RestorePoints } from './restore-points';
 import {
   type CopyOptions,
   fromAnyServer,
@@ -130,7 +124,7 @@ class Upload {
     }
     const { logId, applied: round, digest } = tail.status;
     const objects = { index, rounds, roundBytes: rounds.map((name) => points.sizeOf(name) ?? 0), setup };
-    const format = backupFormatOf(await source.version());
+    const format = formatOf(await source.version());
     const manifest = { format, logId, generation, owner: options.owner, round, tip: tail.tip, digest, ...objects };
     const incomplete = names.filter((name) => name.endsWith(DAMAGED)).length;
     return { point: await points.add(tail.wallMs, manifest), tail, repaired: this.repaired, incomplete };

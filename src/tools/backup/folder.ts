@@ -16,6 +16,7 @@ import path from 'node:path';
 import * as z from 'zod';
 import type { ChatMachine } from '../../chat/machine';
 import { NEVER_ERASED } from '../../chat/state/erasure';
+import { formatOf } from '../../chat/values/cluster';
 import { areSameLog } from '../../chat/values/log-id';
 import { parseJson } from '../../config/json';
 import { syncDirectory } from '../../lib/directories';
@@ -38,7 +39,7 @@ import { FolderDisk } from '../../store/journal/folder-disk';
 import { openFiles } from '../../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../../store/journal/storage';
 import { FolderDestination, INDEXES, RESTORE_POINTS, ROUNDS } from './destination';
-import { backupFormatOf, RestorePoints } from './restore-points';
+import { RestorePoints } from './restore-points';
 
 /** The file whose presence marks a backup as complete. */
 export const LABEL = 'backup.json';
@@ -116,10 +117,7 @@ export async function withBackup<Result>(
 
 /** @throws StorageError if the folder is a backup or a data folder that is too old for this version */
 export async function refuseOldFolder(folder: string): Promise<void> {
-  // Only Synod 0.5.0 and later write restore points. A backup that has any is therefore new enough to be read, whatever
-  // format its backup.json states.
-  const names = existsSync(path.join(folder, RESTORE_POINTS)) ? [OWNER] : [LABEL, OWNER];
-  for (const name of names) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
+  for (const name of [LABEL, OWNER]) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
 }
 
 export class Backup {
@@ -226,7 +224,8 @@ export class Backup {
 
   async writeLabel(chat: ChatMachine, round: number, snapshot: KeptFile): Promise<void> {
     const { folder } = this;
-    const label: Label = { format: backupFormatOf(chat.cluster.version), logId: chat.logId, round, snapshot };
+    // A backup has the format of its log, so until a switch the previous release can still restore it and add to it.
+    const label: Label = { format: formatOf(chat.cluster.version), logId: chat.logId, round, snapshot };
     try {
       writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
       renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));
@@ -265,7 +264,7 @@ export class Backup {
 
 async function addFullRestorePoint(points: RestorePoints, { chat, round, file, segments }: Snapshot): Promise<void> {
   const index = await points.putIndex({ snapshot: file, files: segments.map(({ name }) => name) });
-  const format = backupFormatOf(chat.cluster.version);
+  const format = formatOf(chat.cluster.version);
   await points.add(systemClock.wallMs(), { format, logId: chat.logId, generation: 0, round, index, rounds: [] });
 }
 

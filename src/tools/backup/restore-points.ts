@@ -16,9 +16,8 @@ import * as z from 'zod';
 import { DAY_MS, HOUR_MS } from '../../chat/values/limits';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
-import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { hashOfContent, isContentOf } from '../../store/journal/files';
-import { FORMAT, OLDEST_FORMAT } from '../../store/journal/folder';
+import { FORMAT } from '../../store/journal/folder';
 import { type Destination, INDEXES, type Listed, RESTORE_POINTS } from './destination';
 
 /**
@@ -100,15 +99,6 @@ export function nameOf(kind: string, content: Uint8Array): string {
 function objectsOf({ index, rounds, setup }: Manifest, listed: Index | undefined): readonly string[] {
   const { snapshot, files = [] } = listed ?? {};
   return [index, ...rounds, ...(setup ? [setup] : []), ...(snapshot ? [snapshot.name] : []), ...files];
-}
-
-/**
- * The format version in which to write a backup, given the protocol version that the cluster has enabled. Until the
- * cluster enables the newest version, the old format is used, so that the previous release can still restore the
- * backup and add to it.
- */
-export function backupFormatOf(version: number): number {
-  return version >= PROTOCOL_VERSION ? FORMAT : OLDEST_FORMAT;
 }
 
 /** Returns the JSON of a stored manifest; undefined if its second line is not the hash of its name and that JSON. */

@@ -27,7 +27,6 @@ import { messageKey } from '../../chat/state/table';
 import { groupNumbered, UserGroups } from '../../chat/state/user-groups';
 import type { CardDetails } from '../../chat/values/alerts';
 import { type Attachment, isOfFile } from '../../chat/values/attachments';
-import { VERSION_0_6 } from '../../chat/values/cluster';
 import { type EventRun, eventsOf } from '../../chat/values/events';
 import { HOST_ADMIN, NOTICE_SENDER, type PersonKey } from '../../chat/values/ids';
 import { DEFAULT_EXPIRY_MINUTES } from '../../chat/values/limits';
@@ -218,8 +217,8 @@ function alertSettingsOf(chat: ChatMachine, { key, number }: Person) {
   const { expiryMinutes } = chat.table(PagingSettings).of(String(number));
   return {
     ...(group && { alertGroup: { name: group.name, severity: thresholdOf(chat, number) ?? rule.severity } }),
-    // Without this field, an import would decide whether to trust the webhook, as the upgrade from 0.5.0 does.
-    ...(group && chat.isEnabled(VERSION_0_6) && { ownBudget: chat.table(OwnBudgets).has(key) }),
+    // Without this field, an import would decide whether to trust the webhook, as the switch from format 21 does.
+    ...(group && chat.isPastFormat(21) && { ownBudget: chat.table(OwnBudgets).has(key) }),
     ...(expiryMinutes !== DEFAULT_EXPIRY_MINUTES && { alertExpiryMinutes: expiryMinutes }),
     ...(heartbeat && { heartbeatSeconds: heartbeat.seconds }),
   };

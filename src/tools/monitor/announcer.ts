@@ -49,7 +49,6 @@ export class Announcer {
    * @param notices the health notices that the log has recorded
    * @param health a text that says how many more servers may fail
    * @param nowMs the time on this server's monotonic clock
-   * @param paging undefined until all servers are upgraded; no problem pages before that
    * @returns the announcements that are due. They are returned again until they appear in `notices`
    */
   onChecks(
@@ -57,7 +56,7 @@ export class Announcer {
     notices: readonly HealthNotice[],
     health: string,
     nowMs: number,
-    paging: PagingHealth | undefined,
+    paging: PagingHealth,
   ): readonly AnnounceAlerts[] {
     const announced = notices.flatMap((notice) => notice.announced.map(({ name }) => name));
     // An expected failure opens no notice, but keeps one open.
@@ -80,7 +79,7 @@ export class Announcer {
     return [
       ...keys.map((key) => announceFailure(key, ofNotice(key, failing), noticeOf(key), health)),
       ...over.map((notice) => announceRecovery(notice, checks)),
-      ...(paging ? open.flatMap((notice) => announceUrgent(notice, overdue, health, paging) ?? []) : []),
+      ...open.flatMap((notice) => announceUrgent(notice, overdue, health, paging) ?? []),
     ];
   }
 
@@ -89,7 +88,7 @@ export class Announcer {
     problems: readonly Check[],
     open: readonly HealthNotice[],
     nowMs: number,
-    paging?: PagingHealth,
+    paging: PagingHealth,
   ): void {
     const noticeWith = (name: string) =>
       open.find(({ announced }) => announced.some((one) => one.name === name && one.isProblem));
@@ -98,7 +97,7 @@ export class Announcer {
       // A server that has just started goes by the age of the notice, or restarts of the leader could put the page off for
       // ever. It still watches the problem for `WINDOW_MS`, because a notice stays open for some time after its problem.
       const notice = hasJustStarted ? noticeWith(name) : undefined;
-      const ageMs = notice && paging ? Math.min(paging.logTime - notice.changedAt, PAGE_AFTER_MS - WINDOW_MS) : 0;
+      const ageMs = notice ? Math.min(paging.logTime - notice.changedAt, PAGE_AFTER_MS - WINDOW_MS) : 0;
       this.problems.set(name, { sinceMs: this.problems.get(name)?.sinceMs ?? nowMs - ageMs, lastMs: nowMs });
     }
     for (const [name, { lastMs }] of this.problems)

@@ -61,7 +61,7 @@ export interface ClusterReport {
   readonly incidents?: readonly DiskEvent[] | undefined;
   /** The latest results of the backups. Undefined if no server has answered. */
   readonly backups?: readonly BackupHealth[] | undefined;
-  /** The webhooks whose pages would not reach those on call. Undefined if no server has answered, or one runs 0.5.0. */
+  /** The webhooks whose pages would not reach those on call. Undefined if no server has answered. */
   readonly gaps?: readonly CoverageGap[] | undefined;
   /** The health of each channel for notifications. Undefined whenever `gaps` is. */
   readonly channels?: readonly ChannelHealth[] | undefined;

@@ -7,7 +7,6 @@ import type { RowOf } from '../../chat/api/queries';
 import type { Threshold } from '../../chat/values/alerts';
 import { formatDuration } from '../../lib/format';
 import { momentOf } from '../view/day';
-import { useLiveRows } from '../view/use-live-rows';
 import { Select } from './controls';
 import { WebhookPaging } from './coverage';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
@@ -34,7 +33,7 @@ interface Props {
 }
 
 export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings'> & { isWebhook: boolean }) {
-  const { rows: [settings] = [], refusal } = useLiveRows(useDialogContext().chat, 'alert-settings', { nick: person });
+  const { rows: [settings] = [], refusal } = useRows('alert-settings', { nick: person });
   if (!settings) return <Placeholder refusal={refusal} />;
   return (
     <>
@@ -49,9 +48,9 @@ export function AlertSettings({ nick, person, isWebhook }: Omit<Props, 'settings
 function PagedGroup({ person, settings }: Props) {
   const { requests } = useDialogContext().chat;
   const { group = '' } = settings;
-  // The settings give the default threshold as a severity. Servers refuse the coverage, and the default, until all are upgraded.
-  const { rows: [coverage] = [], refusal } = useRows('coverage', { nick: person });
-  const severity = coverage?.severity ?? (group || refusal ? settings.severity : 'default');
+  // The settings give the default threshold as a severity.
+  const { rows: [coverage] = [] } = useRows('coverage', { nick: person });
+  const severity = coverage?.severity ?? (group ? settings.severity : 'default');
   const groups = useRows('groups', {}).rows?.map(({ name }) => [`@${name}`, `@${name}`]);
   const set = (name: string, from: Threshold) =>
     requests.post({ type: 'set-alert-group', nick: person, group: name || undefined, severity: from });

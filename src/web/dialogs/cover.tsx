@@ -8,10 +8,9 @@ import { whoOf } from '../../client/text/names';
 import { wholeShifts } from '../../client/text/whole-shifts';
 import { counted, toDate } from '../../lib/format';
 import { formatSpan } from '../view/shift-times';
-import { useLiveRows } from '../view/use-live-rows';
 import { Field, Form } from './controls';
 import { Placeholder } from './layout';
-import { useDialogContext, useNames } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 
 const HOURS = [1, 2, 4, 8, 12, 24];
 const OTHER_TIMES = 'other';
@@ -25,7 +24,7 @@ interface Offer {
 }
 
 export function Cover({ group }: { group: string }) {
-  const { rows, refusal } = useLiveRows(useDialogContext().chat, 'on-call', { group });
+  const { rows, refusal } = useRows('on-call', { group });
   const [row] = rows ?? [];
   if (!row?.rotation) return <Placeholder refusal={rows ? `@${group} has no schedule.` : refusal} />;
   return <CoverForm row={row} people={row.rotation.people} />;

@@ -78,7 +78,6 @@ export function WebhookPaging({ nick, person }: { nick: string; person: number }
 
 export function CoverageForAdmins() {
   const { rows } = useRows('coverage', {});
-  // Servers do not answer until all of them are upgraded.
   if (!rows) return null;
   return (
     <>

@@ -16,7 +16,6 @@ import { Icon } from '../core/icon';
 import { sentence } from '../core/notice-text';
 import { load, save } from '../core/storage';
 import { formatHandover } from '../view/shift-times';
-import { useLiveRows } from '../view/use-live-rows';
 import { DEFAULT_THRESHOLD, THRESHOLDS } from './alert-settings';
 import { BotEntry } from './bots';
 import { MailAddress, useChannels } from './channels';
@@ -41,7 +40,7 @@ type Test = ReturnType<typeof useTest>;
 
 export function PagingSetup() {
   const { chat } = useDialogContext();
-  const { rows: groups, refusal } = useLiveRows(chat, 'on-call', {});
+  const { rows: groups, refusal } = useRows('on-call', {});
   const [chosen, setChosen] = useState(() => load<string>(GROUP));
   /** The step that the user has opened, or -1 if they have closed all. Otherwise the first unfinished one is open. */
   const [opened, setOpened] = useState<number>();

@@ -9,12 +9,11 @@ import { whoOf } from '../../client/text/names';
 import { IconButton } from '../core/icon';
 import { formatSpan } from '../view/shift-times';
 import { useAnswer } from '../view/use-answer';
-import { useLiveRows } from '../view/use-live-rows';
 import { Button, Field, Form } from './controls';
 import { formatRefusalMessage } from './format';
 import { Entry, Group, normalizeName, Placeholder } from './layout';
 import { Directory, personSummary } from './people';
-import { useDialogContext, useNames } from './queries';
+import { useDialogContext, useNames, useRows } from './queries';
 
 type Person = { readonly person: number; readonly nick: string };
 
@@ -28,7 +27,7 @@ interface Props {
 }
 
 export function ScheduleForm({ group, onSaved }: Props) {
-  const { rows, refusal } = useLiveRows(useDialogContext().chat, 'on-call', { group });
+  const { rows, refusal } = useRows('on-call', { group });
   if (!rows) return <Placeholder refusal={refusal} />;
   return <Editor key={group} group={group} rows={rows} onSaved={onSaved} />;
 }

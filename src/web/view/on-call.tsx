@@ -13,7 +13,7 @@ import { timeOf } from './day';
 import { OnCallGroup } from './on-call-group';
 import { AlertList, Loading } from './open-alerts';
 import { formatHandover } from './shift-times';
-import { useLiveRows } from './use-live-rows';
+import { useLiveRows } from './use-subscription';
 
 /** A lost connection is mentioned only after this long, because most are back sooner. */
 const OFFLINE_DELAY_MS = 3000;
@@ -23,7 +23,7 @@ export function OnCall({ chat }: { chat: Chat }) {
   const alerts = useLiveRows(chat, 'open-alerts', {});
   const onCall = useLiveRows(chat, 'on-call', {});
   const [tab, setTab] = useState<'Alerts' | 'Schedules'>('Alerts');
-  if (alerts.refusal) return <p class="empty">{alerts.refusal} A room’s header still leads to its alerts.</p>;
+  if (alerts.refusal) return <p class="empty">{alerts.refusal}</p>;
   if (!alerts.rows) return <Loading chat={chat} />;
   const isAdmin = model.profiles?.of(model.person)?.admin === true;
   const groups = ownFirst(onCall.rows ?? [], model.person);

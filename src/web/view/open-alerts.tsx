@@ -12,9 +12,7 @@ import { namedLabel, nameOf, whoOf } from '../../client/text/names';
 import { formatAlertState } from '../../client/text/on-call';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { counted, formatDuration } from '../../lib/format';
-import type { OpenAlert } from '../../ui/cards';
 import { goToMessage, goToPlace } from '../../ui/goto';
-import type { ChatModel } from '../../ui/model';
 import { joinsFor } from '../../ui/on-call';
 import { idOrName } from '../../ui/rooms';
 import type { Chat } from '../core/chat';
@@ -27,9 +25,8 @@ import { momentOf } from './day';
 import { opensMenu } from './menu';
 import { Empty } from './message-card';
 import { snoozeChoices } from './snooze-lengths';
-import { useLiveRows } from './use-live-rows';
 import { useSteadyList } from './use-steady-list';
-import { useSubscription } from './use-subscription';
+import { useLiveRows, useSubscription } from './use-subscription';
 
 addStyles(styles);
 
@@ -50,22 +47,13 @@ const keyOf = ({ room, index }: OpenAlertRow) => `${index} ${room}`;
 export function OpenAlerts({ chat }: { chat: Chat }) {
   const { model } = chat;
   const { rows, refusal } = useLiveRows(chat, 'open-alerts', { room: idOrName(model, model.current.name) });
-  const shown = refusal ? model.openAlerts.map((card) => rowOfCard(model, card)) : rows;
-  return (
-    <div class="cards">{shown ? <AlertList chat={chat} rows={shown} isOfOneRoom /> : <Loading chat={chat} />}</div>
-  );
+  if (refusal) return <p class="empty">{refusal}</p>;
+  return <div class="cards">{rows ? <AlertList chat={chat} rows={rows} isOfOneRoom /> : <Loading chat={chat} />}</div>;
 }
 
 export function Loading({ chat }: { chat: Chat }) {
   const isOnline = chat.model.connection.state === 'online';
   return <p class="empty">{isOnline ? 'Loading…' : 'You are offline. This will load when you reconnect.'}</p>;
-}
-
-/** Makes a row from what servers of 0.5.0 tell about a card, which has no owner, revision or position. */
-function rowOfCard({ current }: ChatModel, card: OpenAlert): OpenAlertRow {
-  const state = card.calling ? 'unowned' : 'quiet';
-  const rights = { mayRespond: !current.preview, mustJoin: false };
-  return { ...card, ...rights, room: current.name, sender: '', state, pagesMe: false, revision: 0, position: 0 };
 }
 
 interface ListProps {

@@ -111,7 +111,7 @@ async function closeNothingNew(): Promise<void> {
 
 /**
  * Handles a click on a notification. An acknowledgement takes two ways at once, because either may fail: the page's link needs
- * no session, but a notification from a tab or from a gateway of 0.5.0 has none.
+ * no session, but a notification from a tab has none.
  */
 export async function onClick(notification: Notification, action: string): Promise<void> {
   const path = action === ACKNOWLEDGE && (notification.data as Note).pagePath;

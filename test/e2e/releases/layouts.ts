@@ -9,7 +9,7 @@ import { QueryCall, QueryResult } from '../../../src/chat/api/queries';
 import { numbered } from '../../../src/chat/rules/feature';
 import { ChatFacts, TABLES } from '../../../src/chat/snapshot';
 import { REFUSAL_TEXTS } from '../../../src/chat/values/refusal-texts';
-import type { Schema } from '../../../src/lib/schema';
+import { type Schema, toRow } from '../../../src/lib/schema';
 import { ClientRequest, ServerMessage } from '../../../src/protocol/wire/client';
 import { FromClient, FromServer, ToClient, ToServer } from '../../../src/protocol/wire/frames';
 import { PeerEnvelope, PeerMessage } from '../../../src/protocol/wire/peer';
@@ -38,7 +38,7 @@ export function storedLayouts(): readonly string[] {
         for (const [at, member] of holds.members.entries()) add(`type ${holds.numbers[at]}`, member);
         return 'union';
       case 'one of':
-        for (const [at, value] of holds.names.entries()) lines.add(`${name} ${at}: ${value}`);
+        for (const value of holds.names) lines.add(`${name} ${toRow(schema, value)}: ${value}`);
         return 'enum';
       default:
         return holds.kind;

@@ -1,4 +1,4 @@
-/** Tests that every command refuses the data folders and backups of 0.4.0, and leaves them unchanged. */
+/** Tests that every command refuses the data folders and backups of format 19, which moves by its export, and leaves them unchanged. */
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import { openFiles } from '../../../src/store/journal/server-storage';
 import { Cluster, synod } from '../../support/harness/cluster';
 
 const RELEASE = path.join(ROOT, 'test/e2e/releases/recorded/0.4.0');
-const WAY_FORWARD = /^.*format 20, .*upgrade through 0\.5\.0.*\n$/;
+const WAY_FORWARD = /^.*format 19, .*export them with the old version.*\n$/;
 
 let cluster: Cluster;
 let paths: Record<'DATA' | 'BACKUP' | 'NEW' | 'EXPORT', string>;
@@ -21,7 +21,7 @@ beforeAll(async () => {
     EXPORT: path.join(RELEASE, 'export.jsonl'),
   };
   mkdirSync(paths.BACKUP);
-  const label = { format: 20, logId: 'a', round: 1, snapshot: { name: 'snapshots/a', bytes: 1 } };
+  const label = { format: 19, logId: 'a', round: 1, snapshot: { name: 'snapshots/a', bytes: 1 } };
   writeFileSync(path.join(paths.BACKUP, 'backup.json'), JSON.stringify(label));
 });
 afterAll(() => cluster.stop());
@@ -48,7 +48,12 @@ test.each(['export BACKUP', 'restore BACKUP', 'backup BACKUP', 'import BACKUP', 
 );
 
 describe('a data folder in an obsolete format', () => {
-  beforeEach(() => cpSync(path.join(RELEASE, 'data-folder'), paths.DATA, { recursive: true }));
+  // Only owner.json is read before the refusal, so the other files may be those of a later release.
+  beforeEach(() => {
+    cpSync(path.join(RELEASE, 'data-folder'), paths.DATA, { recursive: true });
+    const owner = path.join(paths.DATA, 'owner.json');
+    writeFileSync(owner, JSON.stringify({ ...JSON.parse(readFileSync(owner, 'utf8')), format: 19 }));
+  });
   afterEach(() => cluster.wipe(1));
 
   test.each([

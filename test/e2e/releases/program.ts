@@ -1,4 +1,7 @@
-/** The recorded program of a release, for the upgrade tests. It has no web app, and uses the dependencies of this checkout. */
+/**
+ * The recorded program of a release, for the upgrade tests. It has no web app, and uses the dependencies of this checkout.
+ * `temporal-polyfill` is a development dependency only because 0.6.0 needs it.
+ */
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';

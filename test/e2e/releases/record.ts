@@ -1,4 +1,4 @@
-/** Records a release's test data in test/e2e/releases/recorded: a team uses the chat, which is then exported and stopped. */
+/** Records a release's test data in test/e2e/releases/recorded: a team uses the chat, which is then exported, backed up and stopped. */
 
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -36,6 +36,8 @@ export async function recordRelease(folder: string): Promise<void> {
     ntfy.answer = (response) => response.end('{}');
     cluster.configure((config) => Object.assign(config, { pagers: { ntfy: { url: ntfy.url } } }));
     cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
+    const backup = { to: path.join(cluster.folder, 'continuous') };
+    cluster.configure((config) => Object.assign(config, { backup }));
     await chat.start();
     const credentials = await useChat(chat);
     await addPager(chat.api(credentials.carol), ntfy);
@@ -43,9 +45,12 @@ export async function recordRelease(folder: string): Promise<void> {
     await fillParts(chat, [chat.api(credentials.ann), chat.api(credentials.bob), chat.api(credentials.carol)]);
     await chat.api(credentials.ann).post('post', { room: 'lobby', text: 'The release is out' });
     const records = await chat.export();
+    await chat.run('backup');
     await cluster.signal('server 1', 'SIGTERM');
+    await chat.run('backup', path.join(folder, 'full-backup'), '--id', '1');
+    cpSync(backup.to, path.join(folder, 'continuous-backup'), { recursive: true });
     cpSync(cluster.dataDir(1), path.join(folder, 'data-folder'), { recursive: true });
-    rmSync(path.join(folder, 'data-folder', LOCK));
+    for (const name of readdirSync(folder)) rmSync(path.join(folder, name, LOCK), { force: true });
     writeFileSync(path.join(folder, 'export.jsonl'), records);
     writeFileSync(path.join(folder, 'credentials.json'), `${JSON.stringify(credentials, null, 2)}\n`);
     writeFileSync(path.join(folder, 'layouts.txt'), `${storedLayouts().join('\n')}\n`);

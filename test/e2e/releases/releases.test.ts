@@ -1,73 +1,50 @@
 /**
- * Tests compatibility with the data that each release left in test/e2e/releases/recorded (see record.ts). This build imports each export
- * and opens each data folder, and then uses every feature again. The data folder of 0.4.0 is first opened by 0.5.0. It thus tests a 0.5.0
- * folder whose journal still has rounds that 0.4.0 wrote.
+ * Tests that the data which each release has left in test/e2e/releases/recorded (see record.ts) open in this build. It imports each
+ * export, starts on each data folder and restores each backup, and then uses every feature again.
  * SYNOD_REWRITE=1 records the files of a new version. It never replaces existing ones.
  */
 
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../../../src/lib/version';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
+import { FORMAT } from '../../../src/store/journal/folder';
 import { until } from '../../support/harness/until';
 import { passkeyProof } from '../../support/passkey';
 import { person } from '../../support/people';
 import { LATEST_RELEASE } from '../../support/releases';
-import { storedLayouts } from './layouts';
-import { installRelease } from './program';
 import { CARD, type Credentials, FILE, GUEST_UNTIL, RETENTION_MS, recordRelease } from './record';
 import { KEYS, TeamChat } from './team-chat';
 
 const RELEASES = path.join(ROOT, 'test/e2e/releases/recorded');
 /** The releases to test. The latest is included even if it has no recorded data yet, because this test run may be about to record it. */
 const VERSIONS = [...new Set([...readdirSync(RELEASES), LATEST_RELEASE])];
-/** The test cases: each release, combined with each source from which its chat can be started (the export or the data folder). */
+const ALL_SOURCES = ['export.jsonl', 'data-folder', 'full-backup', 'continuous-backup'];
+/** A chat of 0.3.0 moves only by its export, and 0.4.0 has no continuous backup. */
+const FEWER_SOURCES: Readonly<Record<string, readonly string[]>> = {
+  '0.3.0': ['export.jsonl'],
+  '0.4.0': ['export.jsonl', 'data-folder', 'full-backup'],
+};
+/** The test cases: each release, combined with each source from which its chat can be started. */
 const SOURCES = VERSIONS.flatMap((version) =>
-  ['export.jsonl', 'data-folder'].map((source) => [version, source] as const),
+  (FEWER_SOURCES[version] ?? ALL_SOURCES).map((source) => [version, source] as const),
 );
 
 test('test/e2e/releases/recorded has the files of the latest release', async () => {
   const folder = path.join(RELEASES, LATEST_RELEASE);
   if (process.env.SYNOD_REWRITE && !existsSync(folder)) await recordRelease(folder);
   expect(readdirSync(folder)).toEqual([
+    'continuous-backup',
     'credentials.json',
     'data-folder',
     'export.jsonl',
+    'full-backup',
     'layouts.txt',
     'program.json.br',
   ]);
 });
 
 const linesOf = (text: string) => text.trimEnd().split('\n');
-
-/** The names of fields are not stored, so a field can be renamed. The test knows each such change, so that it notices a swap. */
-function withPresentNames(line: string): string {
-  if (!line.startsWith('table 19 subscribers:')) return line;
-  return line.replace(' subscriptions [', ' methods [').replace(' endpoint text', ' address text');
-}
-
-test.each(VERSIONS)(
-  'the commands, events, tables, refusals and messages of %s keep their numbers, names and fields',
-  (version) => {
-    const present = new Set(storedLayouts());
-    const released = linesOf(readFileSync(path.join(RELEASES, version, 'layouts.txt'), 'utf8')).map(withPresentNames);
-    expect(released.filter((line) => !present.has(line))).toEqual([]);
-  },
-);
-
-/** Lets the previous release upgrade an older data folder. The rounds from before that upgrade stay in the journal. */
-async function openWithPreviousRelease({ cluster }: TeamChat): Promise<void> {
-  const release = installRelease(cluster.folder);
-  const { bin } = cluster;
-  const format = () => JSON.parse(readFileSync(path.join(cluster.dataDir(1), 'owner.json'), 'utf8')).format;
-  const snapshots = () => readdirSync(path.join(cluster.dataDir(1), 'snapshots'));
-  const oldSnapshots = snapshots();
-  cluster.bin = release.bin;
-  cluster.startServer(1);
-  await until('the previous release has switched', () => format() === release.format);
-  await cluster.signal('server 1', 'SIGTERM');
-  cluster.bin = bin;
-  expect(snapshots()).toEqual(oldSnapshots);
-}
 
 /** Leaves out of a group's record what its schedule changes as the days pass: who is on call, the order, the next handover and the overrides. */
 function withoutShifts(record: { readonly schedule?: { people: string[]; days: number; timeZone: string } }): object {
@@ -82,6 +59,7 @@ function withoutShifts(record: { readonly schedule?: { people: string[]; days: n
 
 describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (version, source) => {
   const fileOf = (name: string) => path.join(RELEASES, version, name);
+  const isImported = source === 'export.jsonl';
   let kept: Credentials;
   let chat: TeamChat;
 
@@ -89,8 +67,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     kept = JSON.parse(readFileSync(fileOf('credentials.json'), 'utf8'));
     chat = await TeamChat.create();
     if (source === 'data-folder') cpSync(fileOf(source), chat.cluster.dataDir(1), { recursive: true });
-    else await chat.run('import', fileOf(source));
-    if (source === 'data-folder' && version === '0.4.0') await openWithPreviousRelease(chat);
+    else await chat.run(isImported ? 'import' : 'restore', fileOf(source));
     await chat.run('verify');
     await chat.start();
   });
@@ -104,18 +81,26 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     (await messagesIn(room, token)).map(({ nick, text }: Record<string, string>) => `${nick}: ${text}`);
 
   // This test must run before the tests that post messages, because their messages would appear in the export.
-  test('a new export contains everything that the recorded export does', async () => {
-    // Ignore the message IDs if the chat was imported, because an import assigns new ones.
-    const ignored = source === 'data-folder' ? {} : { id: 0, target: 0 };
-    // An import also rewrites the messages of firing alerts, which a later test checks.
-    const isKept = (line: string) => source === 'data-folder' || !line.includes('[FIRING');
-    const recordsOf = (text: string) =>
-      linesOf(text)
-        .filter(isKept)
-        .map((line) => ({ ...JSON.parse(line), ...ignored }));
-    const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8')).map(withoutShifts);
-    // Skip the first and the last record. The first depends on the clock, and the running chat may add notices before the last.
-    expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
+  // The records of 0.3.0 are converted, and so differ.
+  if (version !== '0.3.0')
+    test('a new export contains everything that the recorded export does', async () => {
+      // Ignore the message IDs if the chat was imported, because an import assigns new ones.
+      const ignored = isImported ? { id: 0, target: 0 } : {};
+      // An import also rewrites the messages of firing alerts, which a later test checks.
+      const isKept = (line: string) => !isImported || !line.includes('[FIRING');
+      const recordsOf = (text: string) =>
+        linesOf(text)
+          .filter(isKept)
+          .map((line) => ({ ...JSON.parse(line), ...ignored }));
+      const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8')).map(withoutShifts);
+      // Skip the first and the last record. The first depends on the clock, and the running chat may add notices before the last.
+      expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
+    });
+
+  test('the server has switched to the protocol version and the data format of this build', async () => {
+    const { version: enabled } = JSON.parse((await chat.run('members', '--json')).stdout);
+    const { format } = JSON.parse(readFileSync(path.join(chat.cluster.dataDir(1), 'owner.json'), 'utf8'));
+    expect([enabled, format]).toEqual([PROTOCOL_VERSION, FORMAT]);
   });
 
   test('rooms and direct conversations keep their messages', async () => {
@@ -161,7 +146,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     expect((await ann.get('accounts')).rows).toEqual(
       expect.arrayContaining(accounts.map((one) => expect.objectContaining(one))),
     );
-    const [profile] = (await ann.get('profiles?name=bob')).rows;
+    const [profile] = (await ann.get('profiles?nicks=bob')).rows;
     expect(profile).toMatchObject({ name: 'Bob Müller', title: 'Head of plans' });
     expect((await ann.download(`/files/photos/${profile.photo}`)).toString('latin1', 1, 4)).toBe('PNG');
   });
@@ -221,7 +206,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     expect((await linesIn('plans')).slice(-2)).toEqual(['deploys: Again', 'cron: Again']);
   });
 
-  if (version !== '0.4.0') {
+  if (!['0.3.0', '0.4.0'].includes(version)) {
     test('an urgent message stays acknowledged, and its group can be paged again', async () => {
       const ann = chat.api(kept.ann);
       expect((await messagesIn('incidents'))[0]).toMatchObject({ urgency: { state: 'acknowledged' } });
@@ -238,10 +223,10 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       const openAlerts = async () => (await chat.api(kept.bob).get(`alerts?room=${room}`)).rows;
       expect((await messagesIn(room)).slice(1, 4)).toMatchObject([
         { cards: [CARD] },
-        source === 'data-folder' ? { alert: { state: 'firing' } } : { cards: [{ color: 'gray' }] },
+        isImported ? { cards: [{ color: 'gray' }] } : { alert: { state: 'firing' } },
         { alert: { state: 'resolved' } },
       ]);
-      expect(await openAlerts()).toMatchObject(source === 'data-folder' ? [{ key: 'disk' }] : []);
+      expect(await openAlerts()).toMatchObject(isImported ? [] : [{ key: 'disk' }]);
       await chat.api(kept.monitor).post('alert', { room, alerts: [{ key: 'disk', state: 'resolved' }] });
       expect(await openAlerts()).toEqual([]);
     });
@@ -254,7 +239,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     });
   }
 
-  if (!['0.4.0', '0.5.0'].includes(version)) {
+  if (!['0.3.0', '0.4.0', '0.5.0'].includes(version)) {
     test('a schedule keeps its people and its timing', async () => {
       const [{ rotation }] = (await chat.api(kept.ann).get('on-call?group=platform')).rows;
       expect(rotation).toMatchObject({ days: 7, timeZone: 'Europe/Berlin', start: expect.stringMatching(/T09:00$/) });
@@ -264,7 +249,7 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
     test("an alert's owner and a person's pager are kept, unless the chat was imported", async () => {
       const { rows } = await chat.api(kept.bob).get('open-alerts');
       const owned = rows.filter(({ title }: { title: string }) => title === 'The dns server is down');
-      const isKept = source === 'data-folder';
+      const isKept = !isImported;
       expect(owned).toMatchObject(isKept ? [{ state: 'acknowledged', owner: { nick: 'bob' } }] : []);
       expect((await chat.api(kept.carol).get('pagers')).rows).toMatchObject(isKept ? [{ service: 'ntfy' }] : []);
     });

@@ -7,11 +7,11 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { Alerts } from '../../../src/chat/state/alerts';
 import type { AlertStatus, CardDetails } from '../../../src/chat/values/alerts';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import type { ChatEvent } from '../../../src/chat/values/events';
 import type { ClientEvent } from '../../../src/client/session/events';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
+import { VERSION_0_5 } from '../../support/releases';
 import type { VirtualCluster } from './cluster';
 import { FIRST_ADMIN } from './config';
 import { type FaultContext, pick } from './fault-context';

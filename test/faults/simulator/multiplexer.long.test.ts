@@ -14,8 +14,6 @@ import { type DecodedBatch, decodeBatch } from '../../../src/protocol/wire/batch
 import { createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
 import { decodeToClient, encodeClient, NO_PAYLOAD, OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { MAX_REQUEST_BYTES, MAX_SENT_BYTES } from '../../../src/protocol/wire/limits';
-import { Gateways } from '../../../src/server/clients/gateways';
-import { RelayWindow } from '../../../src/server/state/relay-window';
 import { person } from '../../support/people';
 import type { BalancerSlot, ServerSlot } from './cluster';
 import { VirtualGateway } from './gateways';
@@ -448,21 +446,12 @@ describe('flow control', () => {
     expect(answers).toEqual(Array(4).fill('history'));
   });
 
-  test('a gateway that never confirms, as in 0.5.0, is not waited for', async () => {
+  test('a gateway that has confirmed no mark yet is not waited for', async () => {
     dropConfirmations();
     const { scene, answers, readAll } = await readers();
     readAll();
     await scene.pass(500);
     expect(answers).toEqual(Array(4).fill('history'));
-  });
-
-  test('a gateway confirms only marks, so a server of 0.5.0 gets no item that it cannot decode', async () => {
-    jest.spyOn(Gateways.prototype as unknown as { mark(): void }, 'mark').mockImplementation(() => {});
-    const confirmed = jest.spyOn(RelayWindow.prototype, 'onConfirmed');
-    const { scene, answers, readAll } = await readers();
-    readAll();
-    await scene.pass(3000);
-    expect([answers.length, confirmed.mock.calls]).toEqual([4, []]);
   });
 });
 

@@ -5,7 +5,6 @@
  */
 
 import type { Command } from '../../../src/chat/api/commands';
-import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { Client, type ConnectOptions } from '../../../src/client/session/client';
 import type { ClientEvent } from '../../../src/client/session/events';
@@ -15,6 +14,7 @@ import { AS_GATEWAY } from '../../../src/gateway/multiplexer/upstream';
 import { OutboxSender } from '../../../src/gateway/outbox/sender';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { person } from '../../support/people';
+import { VERSION_0_6 } from '../../support/releases';
 import { subscribing, VAPID } from '../../unit/chat/subscribing';
 import { ADD_MONITOR, ALERTS_ROOM, AlertPages, MONITOR, reportOf } from './alert-pages';
 import type { VirtualCluster } from './cluster';

@@ -6,10 +6,10 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import { Alerts } from '../../../src/chat/state/alerts';
-import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { CHANNEL_NAMES, type ChannelName, type PageReference } from '../../../src/chat/values/outbox';
 import { ChatSession, type SessionHooks } from '../../../src/client/session/chat-session';
 import type { Random } from '../../../src/lib/prng';
+import { VERSION_0_6 } from '../../support/releases';
 import { subscribing } from '../../unit/chat/subscribing';
 import { ADD_MONITOR, ALERTS_ROOM, reportOf } from './alert-pages';
 import type { VirtualCluster } from './cluster';

@@ -1,6 +1,6 @@
 /**
  * Checks the delivery of pages through all channels. Each gateway runs the real `OutboxSender` with the failing services of
- * notification-services.ts, and delivery-model.ts checks what they get. The cluster begins with the protocol of 0.5.0, and is upgraded while
+ * notification-services.ts, and delivery-model.ts checks what they get. The cluster begins with the previous protocol version, and is upgraded while
  * a page waits. People then set up pagers, and acknowledge in the chat, by link and in Pushover's app. Gateways are killed and frozen.
  */
 
@@ -9,7 +9,6 @@ import type { Command } from '../../../src/chat/api/commands';
 import { methodNumbered } from '../../../src/chat/features/outbox/contact-methods';
 import { Pagers as PagerRows } from '../../../src/chat/features/outbox/pager-state';
 import { ChannelOffers, senderOf } from '../../../src/chat/features/outbox/senders';
-import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { CHANNEL_NAMES, type ChannelName, type PageReference } from '../../../src/chat/values/outbox';
 import { PAGER_SERVICE_NAMES, type PagerService } from '../../../src/chat/values/pager-services';
 import { ChatSession, type SessionHooks } from '../../../src/client/session/chat-session';
@@ -160,21 +159,22 @@ export class Pagers {
     await this.settle('the addresses were confirmed', ON_TIME_MS);
   }
 
-  /** Checks that the protocol of 0.5.0 delivers a page, and that a page which waits during the upgrade is delivered after it. */
+  /** Checks that a page is delivered before the upgrade, and that a page which waits during the upgrade is delivered after it. */
   private async upgradeWhilePaging(): Promise<void> {
     const { cluster, model, services } = this;
     await this.page();
     await this.settle('a page before the upgrade', ON_TIME_MS);
     for (const service of [services['web-push'], services.mail]) service.state = this.one(['down', 'hangs', 'slow']);
     await this.page();
-    if (cluster.checks.version >= VERSION_0_6) throw new Violation('delivery', 'the cluster was upgraded too early');
+    if (cluster.checks.version >= PROTOCOL_VERSION)
+      throw new Violation('delivery', 'the cluster was upgraded too early');
     model.isCalm = false;
     for (const slot of cluster.servers) {
       slot.version = PROTOCOL_VERSION;
       cluster.killServer(slot);
       cluster.startServer(slot);
     }
-    await this.until(() => cluster.checks.version >= VERSION_0_6, cluster.nowMs + RECOVERED_MS);
+    await this.until(() => cluster.checks.version >= PROTOCOL_VERSION, cluster.nowMs + RECOVERED_MS);
     await this.recover('the upgrade');
     await this.acknowledgeAll();
   }

@@ -2,9 +2,9 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import { Schedules } from '../../../src/chat/state/schedules';
-import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { CHANNEL_NAMES } from '../../../src/chat/values/outbox';
+import { VERSION_0_6 } from '../../support/releases';
 import { SEED } from '../../support/seeds';
 import { localAt } from '../../unit/chat/schedule-model';
 import { subscribing } from '../../unit/chat/subscribing';

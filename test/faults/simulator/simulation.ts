@@ -1,7 +1,7 @@
 /** One run: clients post while a seed's faults hit the cluster; then the faults stop and the result is checked. */
 
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { type Random, randomInt } from '../../../src/lib/prng';
+import { OLDEST_VERSION } from '../../../src/protocol/wire/frames';
 import { Author } from './author';
 import { VirtualCluster } from './cluster';
 import { FaultInjector } from './fault-injector';
@@ -121,8 +121,8 @@ class Run {
     const onRejection = (error: unknown) => cluster.fail('somebody', error);
     process.on('unhandledRejection', onRejection);
     try {
-      // The scenario of the pagers begins before the upgrade that has added them.
-      if (scenario === 'pagers') for (const slot of cluster.servers) slot.version = VERSION_0_5;
+      // The scenario of the pagers begins with an upgrade.
+      if (scenario === 'pagers') for (const slot of cluster.servers) slot.version = OLDEST_VERSION;
       // The scenario of the outages lasts for minutes, in which a busy scrubber would cause most of the events.
       if (scenario === 'outages') cluster.config = { ...cluster.config, scrubHours: 1 };
       cluster.start();

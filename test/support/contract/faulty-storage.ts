@@ -73,8 +73,8 @@ export class FaultyStorage implements Storage {
     return this.inner.writeNote(note, text);
   }
 
-  raiseFormat() {
-    return this.inner.raiseFormat();
+  raiseFormat(format: number) {
+    return this.inner.raiseFormat(format);
   }
 
   list(kind: FileKind) {

@@ -72,8 +72,6 @@ export class RealCluster {
     await promisify(execFile)(process.execPath, [this.bin, 'init', ...words, '--out', this.folder], {
       env: process.env,
     });
-    // Some tests run 0.5.0 on this configuration. That version refuses `$schema`, which its own chats do not have.
-    this.configure((config) => delete config.$schema);
   }
 
   /** The configuration as the file has it now. */

@@ -1,5 +1,5 @@
 /** Tests which server the balancer assigns to a client, and what the client is told while it waits. */
-import { PROTOCOL_VERSION, versionsUpTo } from '../../../src/protocol/wire/frames';
+import { LOWEST_ANNOUNCED_VERSION, PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 /** Returns the types of the frames that a client has received. */
@@ -87,8 +87,9 @@ describe("a client's hello to the balancer", () => {
     [
       'from another protocol version',
       { version: 99 },
-      `this cluster speaks protocol version ${versionsUpTo(PROTOCOL_VERSION)}, not 99; reload the web app, or update synod`,
+      `this cluster speaks protocol version ${LOWEST_ANNOUNCED_VERSION} to ${PROTOCOL_VERSION}, not 99; reload the web app, or update synod`,
     ],
+    ['from a client of 0.5.0', { version: 19 }, expect.stringContaining('not 19; reload the web app, or update synod')],
     ['for another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
   ])('is refused with a reason if it is %s', (_, fields, reason) => {
     const world = World.open();

@@ -307,14 +307,11 @@ const QUERIES = `
   channel-problems   yes    .      .      .      .      .      .      .      .      .      .      .
   channel-checkup    .      .      .      .      .      .      .      .      .      .      .      .
   standby-list       .      .      .      .      .      .      .      .      .      .      .      .
-  enabled-version    .      .      .      .      .      .      .      .      .      .      .      .
   export             .      .      .      .      .      .      .      .      .      .      .      .
-  mails              .      .      .      .      .      .      .      .      .      .      .      .
   outbox             .      .      .      .      .      .      .      .      .      .      .      .
   may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
   sign-on-health      .       .      .        .        .     .    .     .      .        .      .       .
   claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
-  pushes              .       .      .        .        .     .    .     .      .        .      .       .
   attach              .       .      .        .        .     .    .     .      .        .      .       .
   relay               .       .      .        .        .     .    .     .      .        .      .       .
   terminal-stage      .       .      .        .        .     .    .     .      .        .      .       .
@@ -1079,10 +1076,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return /endpoint|auth/.test(JSON.stringify(query()));
     case 'outbox':
       return runQuery({ type: kind, id: 1, after: 0, channels: [], inFlight: [] }).length > 0;
-    case 'pushes':
-    case 'mails':
     case 'active':
-      return runQuery({ type: kind, id: 1, after: 0, busy: new Uint8Array(), mailing: [], on: true }).length > 0;
+      return runQuery({ type: kind, on: true }).length > 0;
     case 'export':
       return runQuery({ type: kind, id: 1, grant: 0, from: { room: 0, index: 0 } }).length > 0;
     case 'attach':
@@ -1114,7 +1109,6 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'notification-channels':
     case 'pagers':
     case 'channel-problems':
-    case 'enabled-version':
     case 'permissions':
     case 'waiting-accounts':
     case 'terminal':
@@ -1124,7 +1118,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'standby-list':
       return query({ known: '' }).length > 0;
     case 'channel-checkup':
-      return query({ hasMail: true }).length > 0;
+      return query({ unused: true }).length > 0;
     case 'made-with':
       return JSON.stringify(query({ device: 'spare' })).includes('password');
     case 'additions':
@@ -1213,7 +1207,7 @@ describe('for queries,', () => {
   const closed = serverOf('closed', KINDS);
 
   test('the access table has a row for every query', () => {
-    const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
+    const queries = [...QUERY_KINDS.keys()];
     const requests = ClientRequest.members
       .map(({ type }) => type)
       .filter((type) => !/^(greet|prelogin|open|login|submit|query)$/.test(type));

@@ -8,10 +8,10 @@ import type { Command } from '../../../src/chat/api/commands';
 import { withoutErased } from '../../../src/chat/api/scrub';
 import { AlertCards, Alerts, FLAPPING_MS, REMEMBERED_MS } from '../../../src/chat/state/alerts';
 import { type AlertEvent, MAX_ALERTS, MAX_ALERTS_IN_REPORT, STALE_MS } from '../../../src/chat/values/alerts';
-import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { utf8Length } from '../../../src/chat/values/text';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../support/releases';
 import { fullDigest } from './full-digest';
 import {
   aboutFirst,

@@ -1,8 +1,6 @@
 /** Tests what pages by default, and that a card says what its monitor has reported (ADR 106). */
 
-import { versionNeededBy } from '../../../src/chat/api/commands';
 import { PAGING_MARKS, type Threshold } from '../../../src/chat/values/alerts';
-import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
 import { cardsOf, monitored, openAlerts, pass, report, roomOf, START_MS, threadOf, urgencies } from './monitor';
@@ -53,11 +51,6 @@ describe('the default threshold', () => {
     expect(whyNow()).toBe('its sender has no group to page');
     expect(pages(world.does(ALICE, threshold('default')))).toBe(true);
     expect(runQuery(world.state, keyFor(ALICE), 'coverage', {})).toMatchObject([{ severity: 'default' }]);
-  });
-
-  test('it is not proposed while a server of 0.5.0 may have to decode it', () => {
-    expect(versionNeededBy({ commands: [threshold('default')] })).toBe(VERSION_0_6);
-    expect(versionNeededBy({ commands: [threshold('error')] })).toBe(0);
   });
 });
 

@@ -4,10 +4,10 @@ import { FEATURES } from '../../../src/chat/api/features';
 import { updateProfile } from '../../../src/chat/features/profiles/profiles';
 import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS } from '../../../src/chat/values/limits';
 import { addPasskey } from '../../support/passkey';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from './world';
 

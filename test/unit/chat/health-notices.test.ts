@@ -13,8 +13,8 @@ import { mayRead } from '../../../src/chat/rules/visibility';
 import { Alerts } from '../../../src/chat/state/alerts';
 import { asPerson } from '../../../src/chat/values/actor';
 import { type BackupReport, MAX_BACKUP_SUBJECTS } from '../../../src/chat/values/backup-report';
-import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../support/releases';
 import { ALICE, BOB, type Done, id, restored, World } from './world';
 
 const CAROL = id(0xc);

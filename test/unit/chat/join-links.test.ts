@@ -2,10 +2,10 @@ import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { answerQuery, queryOf } from '../../../src/chat/api/queries';
 import { invitationsLeft } from '../../../src/chat/rules/allowances';
 import type { Person } from '../../../src/chat/state/people';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS, JOIN_LINKS } from '../../../src/chat/values/limits';
 import { PEOPLE } from '../../../src/client/commands/people';
 import { keyFor, sender } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
 type Terms = Partial<CommandOf<'add-join-link'>>;

@@ -3,11 +3,11 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { FEATURES } from '../../../src/chat/api/features';
 import { TABLES } from '../../../src/chat/snapshot';
-import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, FIRST_LIMITS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { NOTICE_SENDER_NICK } from '../../../src/chat/values/names';
 import { storedDetails } from '../../../src/chat/values/notified';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../support/releases';
 import { alert, pass, START_MS, urgencies } from './monitor';
 import { GATEWAY, nicksOf, post, setFallback, setGroup } from './on-call';
 import { runQuery } from './queries';

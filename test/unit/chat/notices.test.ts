@@ -1,9 +1,9 @@
 /** Tests the notices that the servers send to people about their accounts. */
 
 import { tell } from '../../../src/chat/rules/notices';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { FIRST_LIMITS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { ALICE, World } from './world';
 
 test.each([

@@ -3,9 +3,9 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { HealthNotices } from '../../../src/chat/features/alerts/health-notices';
 import { coverageGaps } from '../../../src/chat/features/on-call/coverage';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { alert, HOOK, pass } from './monitor';
 import { CAROL, post, setGroup } from './on-call';
 import { pagesIn, withTwoAdmins } from './own-problems';

@@ -6,10 +6,10 @@ import { allowsUrgent } from '../../../src/chat/rules/escalations';
 import { SecurityNotices } from '../../../src/chat/rules/security-notices';
 import { newPerson } from '../../../src/chat/state/people';
 import { conversationKey } from '../../../src/chat/state/rooms';
-import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS } from '../../../src/chat/values/limits';
 import { AUDIT_ROOM } from '../../../src/chat/values/names';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../support/releases';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, say, verdicts, World } from './world';
 
@@ -463,10 +463,10 @@ describe('after a theft that happened while the cluster still ran the protocol o
   }
   const statuses = (team: Team) => team.effect().map(({ name, status }) => `${name} ${status}`);
 
-  test('a recovery before the upgrade suspends nobody, but lists the suspicious accounts', () => {
+  test('a recovery before the upgrade suspends nobody', () => {
     const team = robbed();
     team.as('alice', RECOVER);
-    expect([team.suspended, statuses(team)]).toEqual([[], ['eve stays', 'carl unknown', 'max unknown']]);
+    expect(team.suspended).toEqual([]);
   });
 
   test("a recovery after the upgrade suspends the thief's invitee, and for 30 days lists the admins who may have been promoted by the thief", () => {

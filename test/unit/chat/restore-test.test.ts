@@ -1,6 +1,5 @@
 import { backupHealthOf } from '../../../src/chat/features/alerts/health-notices';
 import { restoreTestOf } from '../../../src/chat/values/backup-report';
-import { VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import {
   backupFacts,
@@ -10,6 +9,7 @@ import {
   restoreTestIn,
 } from '../../../src/chat/values/restore-test';
 import { keyFor } from '../../support/people';
+import { VERSION_0_6 } from '../../support/releases';
 import { runQuery } from './queries';
 import { ALICE, BOB, restored, World } from './world';
 

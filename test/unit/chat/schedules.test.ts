@@ -4,7 +4,6 @@ import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { scrub } from '../../../src/chat/api/scrub';
 import { nextExtension } from '../../../src/chat/features/on-call/handover-times';
 import { Schedules } from '../../../src/chat/state/schedules';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import type { EventRun } from '../../../src/chat/values/events';
 import {
   DAY_MS,
@@ -16,7 +15,7 @@ import {
 import { withShiftsAt } from '../../../src/chat/values/standby';
 import { Texts } from '../../../src/chat/values/text';
 import { keyFor } from '../../support/people';
-import { aboutFirst, monitored, report } from './monitor';
+import { aboutFirst, report } from './monitor';
 import { BOT, CAROL, DAVE, GATEWAY, GUEST, nicksOf, OUTSIDER, post, setFallback, setGroup } from './on-call';
 import { formattedQuery, runQuery } from './queries';
 import { answerTo, goTo, NOW, noticesTo, onCall, scheduled, setSchedule, unscheduled } from './scheduled';
@@ -751,9 +750,5 @@ describe('what the On call screen shows', () => {
     fire(world, 'db');
     world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'invite-only', on: true });
     expect([open(world, OUTSIDER).length, open(world, BOB).length]).toEqual([0, 1]);
-  });
-
-  test('before all servers are upgraded, the list is refused, because it would say that nothing pages', () => {
-    expect(runQuery(monitored(VERSION_0_5).state, keyFor(BOB), 'open-alerts')).toBeUndefined();
   });
 });

@@ -3,9 +3,9 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { isPaused } from '../../../src/chat/features/settings/quiet-hours';
 import { DEFAULT_SETTINGS, MAX_KEYWORDS, ownSettings } from '../../../src/chat/features/settings/settings';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { refusalOf } from '../../../src/client/session/sendable';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { ServerHarness } from '../server/harness';
 import { ALICE, BOB, restored, World } from './world';
 

@@ -1,8 +1,8 @@
 /** Tests tokens that are registered by their public key instead of by a secret code (ADR 97). */
 import type { Command } from '../../../src/chat/api/commands';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { hashOfKey } from '../../../src/chat/values/codes';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { ALICE, BOB, code, id, verdicts, World } from './world';
 
 const PROGRAM = id(0xa4);

@@ -3,7 +3,6 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { HealthNotices } from '../../../src/chat/features/alerts/health-notices';
 import { ServiceFailures } from '../../../src/chat/features/outbox/statistics';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS, MINUTE_MS } from '../../../src/chat/values/limits';
 import type { AttemptResult } from '../../../src/chat/values/outbox';
 import { PagingHealthCache } from '../../../src/server/reports/paging-health';
@@ -152,15 +151,6 @@ describe('the check of a channel', () => {
     world.unassign(SECOND_GATEWAY);
     world.timeMs += CHECK_MS;
     expect(failing(world, cache)).toEqual(all);
-  });
-
-  test('is shown to the doctor by its own query only while a server runs 0.5.0', () => {
-    const rowsAt = (version?: number) => {
-      const world = staffed(version);
-      must(world, GATEWAY, { type: 'send-mail', problem: 'down' });
-      return runQuery(world.state, keyFor(GATEWAY), 'channel-checkup', { hasMail: true })?.map(({ text }) => text);
-    };
-    expect([rowsAt(VERSION_0_5), rowsAt()]).toEqual([['no mail is sent: down'], []]);
   });
 
   test('tells the admins after 90 seconds, and pages them by another channel after 15 minutes', () => {

@@ -5,7 +5,7 @@ import { hashOfCode } from '../../../src/chat/values/codes';
 import { type AttemptResult, CHANNEL_NAMES, type ChannelName } from '../../../src/chat/values/outbox';
 import type { PagerService } from '../../../src/chat/values/pager-services';
 import { pageContentOf } from '../../../src/gateway/outbox/page-content';
-import type { DueNotification } from '../../../src/protocol/wire/outbox';
+import type { DueNotification, OutboxRequest } from '../../../src/protocol/wire/outbox';
 import { Backlog } from '../../../src/server/outbox/backlog';
 import { notificationOf } from '../../../src/server/outbox/notifications';
 import { withEdits } from '../../../src/store/history/target-index';
@@ -23,6 +23,12 @@ export const offer = (channel: ChannelName, problem = ''): CommandOf<'offer-chan
 });
 export const setPager = (service: PagerService = 'ntfy', address: string = ADDRESSES[service]) =>
   ({ type: 'set-pager', service, address }) as const;
+
+/** The poll of a gateway that has just started, and has nothing in flight. */
+export const pollFor = (...channels: readonly ChannelName[]): OutboxRequest => ({
+  type: 'outbox',
+  ...{ id: 1, after: 0, channels, inFlight: [] },
+});
 
 /** Creates the chat of `staffed`, with a gateway that offers all channels. */
 export function withChannels(): World {

@@ -2,8 +2,8 @@
 
 import type { Command } from '../../../src/chat/api/commands';
 import { trustedGroupOf } from '../../../src/chat/rules/paging-rights';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { MINUTE_MS } from '../../../src/chat/values/limits';
+import { VERSION_0_5 } from '../../support/releases';
 import { alert, HOOK, pass, urgencies } from '../chat/monitor';
 import { BOT, CAROL, DAVE, GUEST, post, setFallback, setGroup } from '../chat/on-call';
 import { endpointOf } from '../chat/subscribing';

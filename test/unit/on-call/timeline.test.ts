@@ -4,12 +4,11 @@ import type { Command } from '../../../src/chat/api/commands';
 import type { Application } from '../../../src/chat/rules/application';
 import { addToTimeline, Timelines } from '../../../src/chat/rules/timelines';
 import { WorkBudget } from '../../../src/chat/rules/work-budget';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { DAY_MS, HOUR_MS, MINUTE_MS, TIMELINE_DAYS, TIMELINE_ENTRIES } from '../../../src/chat/values/limits';
 import type { AttemptResult, ChannelName } from '../../../src/chat/values/outbox';
 import { formatRepetitions, formatTimelineRow } from '../../../src/chat/values/timeline-text';
-import { downgradeReport } from '../../../src/protocol/wire/outbox-of-0.5';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { HOOK, pass, START_MS } from '../chat/monitor';
 import { CAROL, DAVE, GATEWAY, GUEST, OUTSIDER, post, setFallback, setGroup } from '../chat/on-call';
 import { formattedQuery, runQuery } from '../chat/queries';
@@ -17,6 +16,7 @@ import { endpointOf } from '../chat/subscribing';
 import { ALICE, BOB, restored, type World } from '../chat/world';
 import { addPager, dueBy, linkOf, reportOf, sendBy, setPager, withChannels } from './outbox';
 import { fire, must, roomOption, staffed } from './staffed';
+import { asStoredReport } from './stored-reports';
 
 const CRITICAL = { key: 'database', severity: 'critical' } as const;
 const FIRED = '0: an alert fired (critical)';
@@ -159,12 +159,15 @@ describe("a card's timeline", () => {
     ['retry', 'failed'],
     ['ended', 'failed, because the address no longer exists'],
     ['rejected', 'dropped or refused'],
-  ] as const)('has the result %s of a push that a gateway of 0.5.0 reports', (result, text) => {
-    const world = staffed();
-    fire(world, CRITICAL);
-    for (const due of dueBy(world, 'web-push')) must(world, GATEWAY, downgradeReport(reportOf(due, result), 'page'));
-    expect(linesOf(world)).toEqual([FIRED, BOB_PAGED, `0: push to bob: ${text}`]);
-  });
+  ] as const)(
+    'has the result %s of a push that a stored round of format 22 reports with the command pushed',
+    (result, text) => {
+      const world = staffed();
+      fire(world, CRITICAL);
+      for (const due of dueBy(world, 'web-push')) must(world, GATEWAY, asStoredReport(reportOf(due, result), 'page'));
+      expect(linesOf(world)).toEqual([FIRED, BOB_PAGED, `0: push to bob: ${text}`]);
+    },
+  );
 });
 
 describe("an urgent message's timeline", () => {

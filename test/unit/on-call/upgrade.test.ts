@@ -3,10 +3,10 @@
 import type { Command } from '../../../src/chat/api/commands';
 import { trustedGroupOf } from '../../../src/chat/rules/paging-rights';
 import type { AlertEvent } from '../../../src/chat/values/alerts';
-import { VERSION_0_5, VERSION_0_6 } from '../../../src/chat/values/cluster';
 import { NOTICE_SENDER } from '../../../src/chat/values/ids';
 import { HOUR_MS, MINUTE_MS, URGENT_PER_HOUR } from '../../../src/chat/values/limits';
 import { keyFor } from '../../support/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../support/releases';
 import { fullDigest } from '../chat/full-digest';
 import { alert, HOOK, monitored, pass, report, urgencies } from '../chat/monitor';
 import { CAROL, DAVE, post, setFallback, setGroup } from '../chat/on-call';

@@ -1,6 +1,6 @@
 /** Tests which mails a server hands to a gateway, who may change an e-mail address, and how delivery problems are reported. */
 
-import type { Command, CommandOf } from '../../../src/chat/api/commands';
+import type { Command } from '../../../src/chat/api/commands';
 import { type QueryKind, queryOf, type RowsOf } from '../../../src/chat/api/queries';
 import { Credentials } from '../../../src/chat/state/credentials';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
@@ -11,11 +11,12 @@ import {
   MINUTE_MS,
   TESTS_PER_HOUR,
 } from '../../../src/chat/values/limits';
-import { CHANNELS } from '../../../src/chat/values/outbox';
+import { type AttemptResult, CHANNELS } from '../../../src/chat/values/outbox';
 import { type MailMessage, mailMessage } from '../../../src/gateway/channels/mail/mail-message';
-import { type MailsAnswer, type PushesAnswer, upgradeAnswer } from '../../../src/protocol/wire/outbox-of-0.5';
+import type { DueNotification, InFlight, OutboxAnswer } from '../../../src/protocol/wire/outbox';
 import { personKey } from '../../support/people';
 import { subscribing, VAPID } from '../chat/subscribing';
+import { contentOf, offer, pollFor, reportOf } from '../on-call/outbox';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const MAX_MAILS_IN_FLIGHT = CHANNELS.mail.maxInFlight;
@@ -46,7 +47,7 @@ class Story {
     this.server.enter(BOB, BOB, 'bob');
     this.server.assign(GATEWAY);
     this.server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
-    this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 }, { type: 'send-mail', problem: '' });
+    this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 }, offer('mail'));
   }
 
   static withMailMethod(...ofBob: readonly Command[]): Story {
@@ -107,42 +108,40 @@ class Story {
     return rows.map(({ why }) => why);
   }
 
-  poll(mailing: readonly number[] = []): MailsAnswer {
-    this.server.request(GATEWAY, { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing });
-    return this.server.toldTo(GATEWAY, 'mails').at(-1) as MailsAnswer;
+  /** @param mailing the IDs of the mails in flight */
+  poll(mailing: readonly number[] = []) {
+    const inFlight = mailing.map((id): InFlight => ({ channel: 'mail', id, person: 0 }));
+    this.server.request(GATEWAY, { ...pollFor('web-push', 'mail'), inFlight });
+    const answer = this.server.toldTo(GATEWAY, 'outbox').at(-1) as OutboxAnswer;
+    const { mail: mails = [], 'web-push': pushes = [] } = Object.groupBy(answer.due, ({ channel }) => channel);
+    return { ...answer, mails, pushes };
   }
 
   /** Polls once as a gateway that sends push notifications but no mail, and reports `result` for each push. */
-  pushes(result: CommandOf<'pushed'>['result'] = 'done'): PushesAnswer['pushes'] {
-    this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
-    const { notifications, pushes } = this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
+  pushes(result: AttemptResult = 'accepted'): readonly DueNotification[] {
+    this.server.request(GATEWAY, pollFor('web-push'));
+    const { notifications, due } = this.server.toldTo(GATEWAY, 'outbox').at(-1) as OutboxAnswer;
     for (const one of notifications) this.does(GATEWAY, { type: 'add-notification', ...one });
-    for (const { subscription, message, ended } of pushes) {
-      const shown = result === 'done' ? (message[0]?.position ?? 0) : 0;
-      this.does(GATEWAY, { type: 'pushed', subscription, result, shown, ended: ended.map(({ position }) => position) });
-    }
-    return pushes;
+    for (const push of due) this.does(GATEWAY, reportOf(push, result));
+    return due;
   }
 
-  /** Acts as the mail gateway until no mail is due, and reports `outcome` for each mail. @returns the mails */
-  mails(outcome: CommandOf<'mailed'>['result'] = 'accepted'): readonly MailMessage[] {
+  /** Acts as the mail gateway until no mail is due, and reports `result` for each mail. @returns the mails */
+  mails(result: AttemptResult = 'accepted'): readonly MailMessage[] {
     const written: MailMessage[] = [];
     for (;;) {
-      const answer = this.poll();
-      const { notifications, mails } = answer;
+      const { notifications, mails } = this.poll();
       for (const one of notifications) this.does(GATEWAY, { type: 'add-notification', ...one });
       for (const mail of mails) {
-        const { id, ended, kind } = mail;
-        if (kind === 'confirmation' || kind === 'invitation')
+        const { id, kind } = mail;
+        if (kind === 'code' || kind === 'invitation')
           this.does(GATEWAY, { type: 'mail-code', id, hash: hashOfCode(codeOf(id)) });
-        const due = upgradeAnswer(answer).due.find((one) => one.id === id)!;
         const message = mailMessage(
-          { ...due, pageId: '', stepId: '', page: undefined, code: codeOf(id) },
+          { ...mail, pageId: '', stepId: '', page: contentOf(mail), code: codeOf(id) },
           'https://chat.example/#key=k',
         );
         if (message) written.push(message);
-        const problem = message && outcome !== 'accepted' ? 'no such user' : '';
-        this.does(GATEWAY, { type: 'mailed', id, ended, result: message ? outcome : 'skipped', problem });
+        this.does(GATEWAY, { ...reportOf(mail, message ? result : 'skipped'), detail: 'no such user' });
       }
       if (notifications.length + mails.length === 0) return written;
     }
@@ -161,14 +160,14 @@ describe('an urgent message', () => {
 
   test('is mailed again with the same ID if the mail server was unreachable, but not if the mail server refused it', () => {
     const story = Story.withMailMethod().does(ANN, urgent('@bob wake up'));
-    const tries = story.mails('unreachable');
-    expect([tries.length, story.passMinutes(0.1).mails('refused')]).toEqual([1, tries]);
+    const tries = story.mails('unavailable');
+    expect([tries.length, story.passMinutes(0.1).mails('rejected')]).toEqual([1, tries]);
     expect(story.passMinutes(1).mails()).toEqual([]);
   });
 
   test('is handed out as a mail only to a gateway that polls for mail, not to one that polls only for pushes', () => {
     const story = Story.withMailMethod(subscribing('phone')).does(ANN, urgent('@bob wake up'));
-    expect([...story.pushes(), ...story.pushes()].map(({ form }) => form)).toEqual(['irc']);
+    expect([...story.pushes(), ...story.pushes()].map(({ keys }) => keys?.form)).toEqual(['irc']);
     expect(story.mails()).toHaveLength(1);
   });
 
@@ -182,23 +181,19 @@ describe('an urgent message', () => {
     const story = Story.withMailMethod(subscribing('phone')).does(ANN, urgent('@bob wake up'));
     const { pushes, mails } = story.poll();
     story.passMinutes(5.5);
-    for (const { subscription, message } of pushes)
-      for (const { position: shown, time } of message)
-        story.does(GATEWAY, { type: 'pushed-call', subscription, result: 'done', shown, ended: [], time });
-    for (const { id, ended, time } of mails)
-      story.does(GATEWAY, { type: 'mailed', id, result: 'accepted', problem: '', ended, time });
+    for (const due of [...pushes, ...mails]) story.does(GATEWAY, reportOf(due));
     expect([pushes.length, mails.length, story.pushes().length, story.mails().length]).toEqual([1, 1, 1, 1]);
   });
 
   test('is mailed without its text after an admin has turned off message texts in mail', () => {
     const [mail] = Story.withMailMethod().does(ANN, { type: 'mail-texts', on: false }, urgent('@bob secret')).mails();
-    expect(mail?.subject).toBe('Urgent: ann in #lobby');
+    expect(mail?.subject).toBe('Urgent: A page from ann in #lobby');
     expect(JSON.stringify(mail)).not.toContain('secret');
   });
 
   test('is mailed again after a backoff if the mail server has greylisted it, and no more once it is accepted', () => {
     const story = Story.withMailMethod().does(ANN, urgent('@bob wake up'));
-    const greylisted = story.mails('deferred');
+    const greylisted = story.mails('retry');
     expect([greylisted.length, story.mails()]).toEqual([1, []]);
     expect(story.passMinutes(0.1).mails()).toEqual(greylisted);
     expect(story.passMinutes(1).mails()).toEqual([]);
@@ -281,7 +276,7 @@ describe("a member's e-mail address", () => {
     const story = new Story().addsToBob('invite').does(BOB, subscribing('laptop'));
     story.confirms(BOBS_PHONE, 'thief@example.org');
     story.does(BOBS_PHONE, { type: 'read', room: '@bob', index: 1 }, { type: 'pause', minutes: 60 });
-    const pushed = [...story.pushes(), ...story.pushes()].flatMap(({ message }) => message);
+    const pushed = [...story.pushes(), ...story.pushes()].flatMap(({ messages }) => messages);
     expect(pushed.map(({ texts }) => texts.at(0))).toEqual([expect.stringMatching(/address .* was set with your/)]);
     story.does(BOB, { type: 'remove-device', device: '*', stolen: true });
     expect(story.channels()?.email).toBe('');
@@ -333,7 +328,7 @@ describe("a member's e-mail address", () => {
 
 test('a page by mail that is waiting for a retry is dropped when the sender of the urgent message is removed from the chat', () => {
   const story = new Story().confirms(ANN).does(BOB, urgent('@ann wake up'));
-  expect(story.mails('deferred')).toHaveLength(1);
+  expect(story.mails('retry')).toHaveLength(1);
   story.does(ANN, { type: 'remove-person', who: 'bob', text: '' }).passMinutes(1);
   expect(story.mails()).toEqual([]);
 });
@@ -345,7 +340,7 @@ test('an account that was invited from a stolen device is suspended, gets no mor
   story.server.open(4, 4, '', { code: 'eve' });
   story.confirms(4, 'eve@example.org').does(4, { type: 'join', room: 'lobby' });
   story.does(ANN, { type: 'set-group', group: 'oncall', nicks: ['eve'] }).does(ANN, urgent('@oncall wake up'));
-  expect(story.mails('deferred')).toHaveLength(1);
+  expect(story.mails('retry')).toHaveLength(1);
   story.does(BOB, { type: 'remove-device', device: personKey(BOBS_PHONE), stolen: true }).passMinutes(1);
   expect([story.mails(), story.unreachable()]).toEqual([[], ['no-device']]);
 });
@@ -357,7 +352,7 @@ test('an account that was invited from a stolen device gets no pushes while it i
   story.server.open(4, 4, '', { code: 'eve' });
   story.does(4, { type: 'join', room: 'lobby' }, subscribing('phone'));
   const pushesOf = (text: string) =>
-    [...story.does(ANN, urgent(text)).pushes(), ...story.pushes()].flatMap(({ message }) => message);
+    [...story.does(ANN, urgent(text)).pushes(), ...story.pushes()].flatMap(({ messages }) => messages);
   story.does(BOB, { type: 'remove-device', device: personKey(BOBS_PHONE), stolen: true });
   expect(pushesOf('@eve while suspended')).toEqual([]);
   const ids = story.rows(ANN, 'waiting-accounts').map(({ id }) => id);
@@ -370,7 +365,7 @@ test('a suspended device gets no pushes, even if the same person has another dev
   const { chat } = Object(story.server.core).context;
   chat.table(Credentials).merge({ id: chat.credentialWithKey(personKey(BOBS_PHONE)).id, isUnconfirmed: true });
   story.does(ANN, urgent('@bob wake up'));
-  expect([...story.pushes(), ...story.pushes()].flatMap(({ message }) => message)).toEqual([]);
+  expect([...story.pushes(), ...story.pushes()].flatMap(({ messages }) => messages)).toEqual([]);
 });
 
 describe('an invitation by mail', () => {
@@ -398,11 +393,11 @@ describe('a test notification', () => {
     const statuses = () => story.channels()?.test.map(({ status, problem }) => problem || status);
     expect(statuses()).toEqual(['waiting', 'waiting']);
     story.pushes();
-    expect(story.mails('refused').map(({ subject }) => subject)).toEqual(['Test from the chat at chat.example']);
+    expect(story.mails('rejected').map(({ subject }) => subject)).toEqual(['Test from the chat at chat.example']);
     expect(statuses()).toEqual(['accepted', 'no such user']);
-    story.does(BOB, TEST).pushes('failed');
+    story.does(BOB, TEST).pushes('retry');
     story.mails();
-    expect(statuses()).toEqual([expect.stringMatching(/push service/), 'accepted']);
+    expect(statuses()).toEqual(['answers retry', 'accepted']);
   });
 
   test('is refused if the member has no contact method, or has requested too many tests in an hour', () => {
@@ -420,11 +415,8 @@ describe('the list of delivery problems for admins', () => {
   test('includes a group that can be reached only by e-mail while the mail server is down or refuses the address', () => {
     const story = onCall(Story.withMailMethod());
     expect(story.problems()).toEqual([]);
-    expect(story.does(GATEWAY, { type: 'send-mail', problem: 'down' }).problems()).toEqual([
-      'no mail is sent: down',
-      NOBODY,
-    ]);
-    story.does(GATEWAY, { type: 'send-mail', problem: '' }).does(ANN, urgent('@oncall')).mails('refused');
+    expect(story.does(GATEWAY, offer('mail', 'down')).problems()).toEqual(['no mail is sent: down', NOBODY]);
+    story.does(GATEWAY, offer('mail')).does(ANN, urgent('@oncall')).mails('rejected');
     expect(story.problems()).toEqual([
       'the latest mail was not sent, perhaps because of its address: no such user',
       NOBODY,
@@ -436,9 +428,17 @@ describe('the list of delivery problems for admins', () => {
 
   test("includes a gateway's failure to send mail until a later mail is accepted, and does not blame the recipient's address", () => {
     const story = onCall(Story.withMailMethod()).does(ANN, urgent('@oncall'));
-    story.mails('unreachable');
+    story.mails('unavailable');
     expect(story.problems()).toEqual(['the latest mail was not sent: no such user']);
-    story.does(GATEWAY, { type: 'mailed', id: 0, ended: [], result: 'refused', problem: 'no' });
+    story.does(GATEWAY, {
+      type: 'report-attempt',
+      channel: 'mail',
+      id: 0,
+      sent: [],
+      ended: [],
+      result: 'rejected',
+      detail: 'no',
+    });
     expect(story.problems()).toEqual(['the latest mail was not sent: no such user']);
     story.passMinutes(0.1).mails();
     expect(story.problems()).toEqual([]);
@@ -456,7 +456,7 @@ describe('the list of delivery problems for admins', () => {
 
   test('includes a failing push service, even after the urgent message whose push failed has been acknowledged', () => {
     const story = onCall(new Story().does(BOB, subscribing('phone'))).does(ANN, urgent('@oncall'));
-    for (let tries = 0; tries < 3; tries += 1) story.passMinutes(0.2).pushes('failed');
+    for (let tries = 0; tries < 3; tries += 1) story.passMinutes(0.2).pushes('retry');
     story.does(ANN, { type: 'acknowledge', room: 'lobby', index: 1 }).passMinutes(0.2).pushes();
     expect(story.problems()).toEqual([
       expect.stringContaining('the latest push through push.example was not sent'),
@@ -469,6 +469,6 @@ describe('the list of delivery problems for admins', () => {
 test('a room member who is not paged by an urgent message gets an ordinary push notification for it', () => {
   const story = new Story().does(BOB, subscribing('laptop'), { type: 'level', room: 'lobby', level: 'all' });
   story.does(ANN, { type: 'set-group', group: 'oncall', nicks: [] }).does(ANN, urgent('@oncall wake up'));
-  const pushed = [...story.pushes(), ...story.pushes()].flatMap(({ message }) => message);
+  const pushed = [...story.pushes(), ...story.pushes()].flatMap(({ messages }) => messages);
   expect(pushed.map(({ details = '' }) => details.includes('"urgent"'))).toEqual([false]);
 });

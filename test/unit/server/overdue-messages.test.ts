@@ -6,7 +6,6 @@
 import { NO_MARK } from '../../../src/chat/state/retention';
 import { conversationKey } from '../../../src/chat/state/rooms';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { eventsOf } from '../../../src/chat/values/events';
 import { DAY_MS } from '../../../src/chat/values/limits';
 import { EXPIRED_FIELDS } from '../../../src/chat/values/retention';
@@ -18,6 +17,7 @@ import type { ServerContext } from '../../../src/server/state/context';
 import { Events } from '../../../src/store/history/segment';
 import type { DiskFile } from '../../../src/store/journal/disk';
 import { personKey } from '../../support/people';
+import { VERSION_0_5 } from '../../support/releases';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 test('direct messages from before 0.5.0 expire by their own age, are erased from disk, and are not deleted early when clocks jump ahead', async () => {

@@ -1,4 +1,3 @@
-import { VERSION_0_5 } from '../../../src/chat/values/cluster';
 import { PagingHealthCache } from '../../../src/server/reports/paging-health';
 import { setGroup } from '../chat/on-call';
 import { withTwoAdmins } from '../chat/own-problems';
@@ -11,8 +10,4 @@ test('requests that follow each other closely share one search for gaps, and a l
   expect(gapsAt(0)).toEqual([]);
   world.does(ALICE, setGroup('infra'), { type: 'set-health-group', group: 'infra', room: 'lobby' });
   expect([gapsAt(100), gapsAt(1000)]).toEqual([[], ['the pages of _synod reach nobody in @infra: the group is empty']]);
-});
-
-test('the coverage is not checked while a server runs 0.5.0', () => {
-  expect(new PagingHealthCache().read(withTwoAdmins(VERSION_0_5).state, 0, 0)).toBeUndefined();
 });

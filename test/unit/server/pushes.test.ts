@@ -3,10 +3,12 @@
 import type { Command, CommandOf } from '../../../src/chat/api/commands';
 import { ACTIVE_MS } from '../../../src/chat/features/outbox/web-push';
 import { OPEN_TO_ALL } from '../../../src/chat/values/access-rules';
-import type { PushesAnswer } from '../../../src/protocol/wire/outbox-of-0.5';
+import type { AttemptResult } from '../../../src/chat/values/outbox';
+import type { OutboxAnswer } from '../../../src/protocol/wire/outbox';
 import { OutboxRequests } from '../../../src/server/outbox/outbox-requests';
 import { personKey } from '../../support/people';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
+import { pollFor, reportOf } from '../on-call/outbox';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const ANN = 1;
@@ -52,24 +54,23 @@ class Story {
     return this;
   }
 
-  sendQuery(): PushesAnswer {
-    this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
-    return this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
+  sendQuery(): OutboxAnswer {
+    this.server.request(GATEWAY, pollFor('web-push'));
+    return this.server.toldTo(GATEWAY, 'outbox').at(-1) as OutboxAnswer;
   }
 
   /** Acts as the push gateway until nothing is due. It never saves its position, like a newly started gateway. */
-  pushes(result: CommandOf<'pushed'>['result'] = 'done'): readonly string[] {
+  pushes(result: AttemptResult = 'accepted'): readonly string[] {
     const told: string[] = [];
     for (;;) {
-      const { notifications, pushes } = this.sendQuery();
+      const { notifications, due } = this.sendQuery();
       for (const notification of notifications) this.does(GATEWAY, { type: 'add-notification', ...notification });
-      for (const { subscription, message, ended } of pushes) {
-        told.push(...message.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
-        told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
-        const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
-        this.does(GATEWAY, { type: 'pushed', subscription, result, ...positions });
+      for (const push of due) {
+        told.push(...push.messages.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
+        told.push(...push.ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
+        this.does(GATEWAY, reportOf(push, result));
       }
-      if (notifications.length + pushes.length === 0) return told;
+      if (notifications.length + due.length === 0) return told;
     }
   }
 
@@ -143,9 +144,9 @@ describe('the push notification for a new message', () => {
 
   test('is retried with growing delays after a failure, until the push service reports the subscription as gone', () => {
     const story = new Story().does(ANN, say('@bob'));
-    const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);
+    const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('retry').length);
     expect(tries).toEqual([1, 0, 1, 0, 1]);
-    expect(story.pass(8500).pushes('gone')).toHaveLength(1);
+    expect(story.pass(8500).pushes('ended')).toHaveLength(1);
     expect([story.does(ANN, say('@bob')).pushes(), story.sendQuery().isInUse]).toEqual([[], false]);
   });
 });
@@ -182,7 +183,7 @@ describe('access control for push notifications', () => {
     for (const notification of story.does(ANN, say('@bob', 'den')).sendQuery().notifications)
       story.does(GATEWAY, { type: 'add-notification', ...notification });
     const answer = jest.spyOn(OutboxRequests.prototype, 'answer');
-    expect(story.sendQuery().pushes).toHaveLength(1);
+    expect(story.sendQuery().due).toHaveLength(1);
     const { contexts, calls } = answer.mock;
     answer.mockRestore();
     story.does(who, command);
@@ -334,11 +335,5 @@ describe('the gateway that sends the notifications', () => {
     expect(pagesDue(story.does(ANN, say('@bob hello')))).toBe(0);
     expect(pagesDue(story.does(ANN, URGENT))).toBe(1);
     expect(pagesDue(story.does(ANN, say('@bob hello again')))).toBe(1);
-  });
-
-  test('is not sent page-due if it polls as 0.5.0 does, which does not know that message', () => {
-    const story = new Story();
-    story.sendQuery();
-    expect(pagesDue(story.does(ANN, URGENT))).toBe(0);
   });
 });

@@ -23,6 +23,7 @@ import { queriesWith } from '../chat/queries';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { code } from '../chat/world';
 import { valuesOf } from '../lib/values';
+import { offer, pollFor, reportOf } from '../on-call/outbox';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 /** The people who read. Ann is an admin, stays in all rooms, and posts the secrets. The member Mal has invited the member Ivy. */
@@ -218,7 +219,7 @@ class Scene {
     server.assign(GATEWAY);
     server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
     this.sends(this.gateway, { type: 'send-pushes', vapid: VAPID, position: 0 });
-    this.sends(this.gateway, { type: 'send-mail', problem: '' });
+    this.sends(this.gateway, offer('mail'));
     for (const nick of ['ann', 'bea', 'mal', ...WRITERS]) this.open(nick, '');
     this.letsIn('ann', 'ivy', (code) => ({ type: 'invite-person', nick: 'ivy', code }));
     const first = this.createRoom('first', [...PEOPLE, 'leaver', 'neighbour']);
@@ -377,21 +378,17 @@ class Scene {
   async checkPushes(): Promise<void> {
     const { server, model, gateway } = this;
     for (let isDone = false; !isDone;) {
-      server.request(GATEWAY, { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing: [] });
+      server.request(GATEWAY, pollFor('web-push', 'mail'));
       await server.work();
-      const { notifications = [], pushes = [], mails = [] } = server.toldTo(GATEWAY, 'mails').at(-1) ?? {};
+      const { notifications = [], due = [] } = server.toldTo(GATEWAY, 'outbox').at(-1) ?? {};
       for (const notification of notifications) this.sends(gateway, { type: 'add-notification', ...notification });
-      for (const { subscription, nick, message, ended } of pushes) {
-        expect(secretsIn(message).filter((secret) => !model.rules.get(secret)?.(nick))).toEqual([]);
-        expect(secretsIn(ended).filter((secret) => !model.mayKnow(nick, secret))).toEqual([]);
-        const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
-        this.sends(gateway, { type: 'pushed', subscription, result: 'done', ...positions });
-      }
-      for (const { id, nick, messages, ended } of mails) {
+      for (const one of due) {
+        const { nick, messages, ended } = one;
         expect(secretsIn(messages).filter((secret) => !model.rules.get(secret)?.(nick))).toEqual([]);
-        this.sends(gateway, { type: 'mailed', id, result: 'accepted', problem: '', ended });
+        expect(secretsIn(ended).filter((secret) => !model.mayKnow(nick, secret))).toEqual([]);
+        this.sends(gateway, reportOf(one));
       }
-      isDone = notifications.length + pushes.length + mails.length === 0;
+      isDone = notifications.length + due.length === 0;
     }
   }
 
@@ -494,8 +491,8 @@ class Scene {
     this.subscribe(device);
     this.sends(device, subscribing(nick));
     if (this.sends(device, { type: 'set-mailbox', email: 'somebody@example.org' })) {
-      server.request(GATEWAY, { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing: [] });
-      const letter = server.toldTo(GATEWAY, 'mails').at(-1)?.mails.at(-1);
+      server.request(GATEWAY, pollFor('mail'));
+      const letter = server.toldTo(GATEWAY, 'outbox').at(-1)?.due.at(-1);
       this.sends(this.gateway, { type: 'mail-code', id: letter?.id ?? 0, hash: code('mailed') });
       this.sends(device, { type: 'confirm-mailbox', code: 'mailed' });
     }

@@ -8,6 +8,7 @@ import { CODES } from '../../../src/terminal/view/links';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/terminal/view/style';
 import { alertMessage, FIRING, openAlert, openAlerts, RESOLVED } from '../client/alerts';
 import { message, OWN, roomEvent } from '../client/events';
+import { alertRow } from '../client/schedules';
 import { HOSTILE, WITH_INVISIBLE } from './hostile-text';
 import { inputRows, Story } from './window-model';
 
@@ -88,11 +89,13 @@ describe('an alert', () => {
     const story = Story.online().hear(alertMessage(2), alertMessage(3), openAlerts(rows));
     expect(bare(view(story.state, UNICODE_GLYPHS).title)).toMatch(/^ #lobby ─+ 2 firing: \/alerts$/);
     expect(needsTick(story.state)).toBe(true);
-    story.enter('/alerts').hear({ type: 'answer', what: 'alert-cards', args: { room: 'lobby' }, rows });
+    const listed = [alertRow(2), alertRow(3, { title: 'Slow', severity: 'info', position: alertMessage(3).position })];
+    story.enter('/alerts').hear({ type: 'answer', what: 'open-alerts', args: { room: 'lobby' }, rows: listed });
     expect(view(story.state, UNICODE_GLYPHS).conversation.slice(2).map(bare)).toEqual([
-      expect.stringMatching(/info +12 min +Slow · stale$/),
+      expect.stringMatching(/info .*Slow/),
     ]);
-    expect(story.press('down', 'return').room.highlighted).toBe(3);
+    story.effects();
+    expect(story.press('down', 'return').effects()).toMatchObject([{ query: { type: 'place', position: 3 } }]);
   });
 
   test('stays in view when it is unfolded at the top of the screen', () => {

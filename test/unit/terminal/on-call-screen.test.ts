@@ -63,11 +63,10 @@ describe('the On call screen', () => {
     expect(state()).toEqual([0, false]);
   });
 
-  test('closes with the reason if the servers do not have it yet', () => {
+  test('closes with the reason if the servers refuse its list', () => {
     const story = Story.online().press('M-c');
-    const id = story.effects().find((one) => one.type === 'query')?.id ?? '';
-    story.hear({ type: 'error', id, code: 'upgrading', message: 'not upgraded' });
-    expect([story.state.overlay, story.notices]).toEqual([undefined, ['not upgraded']]);
+    story.hear({ type: 'answer', what: 'open-alerts', args: {}, rows: [], isNews: true, refusal: 'not for you' });
+    expect([story.state.overlay, story.notices]).toEqual([undefined, ['not for you']]);
   });
 
   test('acknowledges the selected alert, or all that page the user, with the revisions that it shows', () => {
@@ -193,9 +192,7 @@ test('the list of rooms marks those with firing alerts, by another sign if nobod
 
 test('/alerts lists the state and the owner of each alert', () => {
   const story = Story.online().enter('/alerts');
-  expect(story.effects()).toMatchObject([
-    { query: { first: { what: 'open-alerts' }, second: { what: 'alert-cards' } } },
-  ]);
+  expect(story.effects()).toMatchObject([{ query: { what: 'open-alerts', args: { room: 'lobby' } } }]);
   story.hear({ type: 'answer', what: 'open-alerts', args: { room: 'lobby' }, rows: ALERTS.slice(2, 4) });
   expect(rows(story).slice(1)).toEqual([
     expect.stringMatching(/critical +12 min +not acknowledged · Alert 4$/),

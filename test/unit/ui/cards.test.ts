@@ -112,11 +112,7 @@ test.each([
   ['/webhook prom pages @oncall from', { message: expect.stringContaining('info, warning, error, critical') }],
   ['/webhook add pages', { invitation: { nick: 'pages' } }],
   ['/webhook heartbeat pages 5m', { command: { type: 'set-heartbeat', nick: 'pages' } }],
-  ['/webhook alerts prom @oncall', { command: { type: 'set-alert-group', group: 'oncall', severity: 'default' } }],
-  ['/bot alerts prom oncall warning', { command: { type: 'set-alert-group', nick: 'prom', severity: 'warning' } }],
-  ['/webhook alerts prom off', { command: { type: 'set-alert-group', group: undefined } }],
-  ['/webhook alerts prom oncall high', { message: expect.stringContaining('info, warning, error, critical') }],
-  ['/webhook alerts prom', { query: { what: 'alert-settings', args: { nick: 'prom' } } }],
+  ['/webhook alerts prom @oncall', { message: expect.stringContaining('NAME pages @GROUP') }],
   ['/webhook heartbeat cron 25h', { command: { type: 'set-heartbeat', nick: 'cron', seconds: 90_000 } }],
   ['/webhook heartbeat cron 90 s', { command: { seconds: 90 } }],
   ['/webhook heartbeat cron off', { command: { seconds: 0 } }],
@@ -128,7 +124,7 @@ test.each([
 });
 
 test("a webhook's coverage is fetched for display once the server has confirmed a change", () => {
-  const client = TestClient.online().enter('/webhook alerts prom oncall');
+  const client = TestClient.online().enter('/webhook prom pages @oncall');
   client.effects();
   client.hear({ type: 'ack', id: String(client.chat.posts), seq: 1, position: 2, round: 2 });
   expect(client.effects()).toMatchObject([{ query: { what: 'coverage', args: { nick: 'prom' } } }]);

@@ -16,7 +16,6 @@ import { byId, type Credential, Credentials, MAX_DEVICE_UNITS, madeWith } from '
 import { type Person, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { comparableName } from '../../values/display-names';
 import { PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS } from '../../values/limits';
@@ -142,7 +141,7 @@ const confirm = adminCommand(
  * vouch for them. Otherwise two accounts of a thief could confirm each other, and so hide that they came from the stolen device.
  */
 function descendsFrom({ state, credential }: Request, people: readonly PersonKey[]): boolean {
-  const roots = state.isEnabled(VERSION_0_6) ? people.flatMap((key) => state.everHeldBy(key)) : [];
+  const roots = state.isPastFormat(21) ? people.flatMap((key) => state.everHeldBy(key)) : [];
   return followTheft(state, roots, { kept: new Set(), since: 0, grantsSince: 0 }).includes(credential);
 }
 

@@ -10,7 +10,6 @@ import { tell } from '../../rules/notices';
 import { requireAdmin } from '../../rules/preconditions';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN, PersonKey } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
@@ -39,7 +38,7 @@ export const ExportGrants = table('exportGrants', {
   key: ({ holder }) => holder,
   bounds: (limits) => ({ rows: limits.people }),
   expiresAt: ({ until }) => until,
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 const exportPerson = command('export-person', { who: nameOrId }, (request, { who }): Result => {
@@ -55,7 +54,7 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   if (recent.length >= allowance) return refuse('too-many-exports', allowance, GRANT_MS / HOUR_MS);
   const grant = { holder: person.key, device: actor.device, person: found.number, position: state.position + 1 };
   grants.put({ ...grant, until: now + GRANT_MS, sentAt: [...recent, now] });
-  const hasRecords = state.isEnabled(VERSION_0_6);
+  const hasRecords = state.isPastFormat(21);
   const parts = hasRecords ? 'messages, files and other data' : 'messages and files';
   application.audit(author, `exported the ${parts} of ${found.nick}`);
   const what = isOwn ? `your ${parts}` : `the ${parts} of ${found.nick}`;
@@ -68,7 +67,7 @@ const exportPerson = command('export-person', { who: nameOrId }, (request, { who
   if (!isOwn) tell(application, found.key, text);
 });
 
-/** Ends the grants of 0.5.0. They would now read more than the messages and files of which their people were told. */
+/** Ends the grants of format 21. They would now read more than the messages and files of which their people were told. */
 export function endEarlierExports(state: ChatState): void {
   const grants = state.table(ExportGrants);
   grants.deleteAll(grants.rows());

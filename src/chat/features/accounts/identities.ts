@@ -39,7 +39,6 @@ import { Credentials, isOriginalSignOn } from '../../state/credentials';
 import { type EditablePerson, isBot, newPerson, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { ISSUER, type SignInRules } from '../../values/access-rules';
-import { VERSION_0_5 } from '../../values/cluster';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../../values/ids';
 import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../../values/limits';
 import { explain, type Refusal, refuse } from '../../values/refusals';
@@ -105,7 +104,7 @@ const vouch = gatewayCommand(
     const identities = state.table(Identities);
     const profiles = state.table(Profiles);
     const before = identities.get(person.key);
-    if (before?.id !== id && state.credentialWithKey(key) && state.isEnabled(VERSION_0_5)) {
+    if (before?.id !== id && state.credentialWithKey(key) && state.isPastFormat(20)) {
       dropLinkedAddress(state, person.key);
       state.table(DeviceLinks).put({ person: person.key, since: state.time, gaveAddress: false });
     }

@@ -91,7 +91,6 @@ function dropRoom(state: ChatState, key: string): void {
   }
 }
 
-/** Kept for the web app of 0.5.0, which sends this query before it removes a person. */
 const removalEffect = query('removal-effect', {
   summary: 'whether removing a person ends all open join links, which it always does; for admins',
   row: { endsLinks: flag },

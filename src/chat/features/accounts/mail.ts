@@ -6,9 +6,9 @@
  */
 
 import { sha256 } from '#crypto';
-import { count, flag, optional, text, textTo, withDefault } from '../../../lib/schema';
+import { count, flag, optional, RETIRED, text, textTo, withDefault } from '../../../lib/schema';
 import type { Request } from '../../rules/application';
-import { command, feature, gatewayCommand, query, type Result } from '../../rules/feature';
+import { command, feature, gatewayCommand, type Result } from '../../rules/feature';
 import { EmailAddress } from '../../rules/identity-state';
 import { refuseCode } from '../../rules/preconditions';
 import { Credentials } from '../../state/credentials';
@@ -30,7 +30,7 @@ import {
   setMailMethod,
   TransactionalMails,
 } from '../outbox/mail-state';
-import { mailed, sendMail } from '../outbox/reports-of-0.5';
+import { mailed, sendMail } from '../outbox/reports-of-format-22';
 import { senderOf } from '../outbox/senders';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
 import { inviteAs } from './invitations';
@@ -129,15 +129,6 @@ const inviteByMail = command(
 
 // ---- For gateways -------------------------------------------------------------------------------------------------
 
-/** Kept for gateways of 0.5.0, which send this query before they start to send mail. */
-const enabledVersion = query('enabled-version', {
-  summary: 'the protocol version that the log has enabled',
-  row: { version: count },
-  isForGateways: true,
-  answer: ({ state }) => [{ version: state.cluster.version }],
-  format: () => [],
-});
-
 /** Records the hash of the code in a transactional mail, before the gateway sends the mail. */
 const mailCode = gatewayCommand(
   'mail-code',
@@ -154,7 +145,7 @@ const mailCode = gatewayCommand(
 
 export const accountMail = feature({
   commands: [setAddress, confirm, mailUnread, mailTexts, inviteByMail, sendMail, mailCode, mailed],
-  queries: [enabledVersion],
+  queries: [RETIRED],
   tables: [MailSettings, TransactionalMails, MailService],
   triggers: {
     personErased: eraseInviteeAddresses,

@@ -43,7 +43,6 @@ import { type EditablePerson, isBot, newPerson, type Person, PersonState, Role }
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { singleRow } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../../values/ids';
 import { MINUTE_MS, PEOPLE_ROWS, THEFT_MS } from '../../values/limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../../values/names';
@@ -114,10 +113,9 @@ const RECOVERY = { nick: nameOrId, code: text };
 const recover = adminCommand('recover', RECOVERY, (request, given) => recoverNamed(request, given));
 
 /** Like `recover`, for a stolen device. `since` is when the theft began, in milliseconds since the epoch. */
-const recoverSince = {
-  ...adminCommand('recover-since', { ...RECOVERY, since: count }, (request, given) => recoverNamed(request, given)),
-  since: VERSION_0_6,
-};
+const recoverSince = adminCommand('recover-since', { ...RECOVERY, since: count }, (request, given) =>
+  recoverNamed(request, given),
+);
 
 function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<Recovery, 'since'>): AdminResult {
   const { nick, code, since } = given;
@@ -300,7 +298,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   changeRole(application, author, person, 'admin');
   application.audit(author, `${done} as an admin`);
   // Suspend the accounts that a thief may control only after the promotion, so that the notice about them also reaches the new admin.
-  if (found && state.isEnabled(VERSION_0_6)) suspendSuspects(application, person, {});
+  if (found && state.isPastFormat(21)) suspendSuspects(application, person, {});
 }
 
 /**

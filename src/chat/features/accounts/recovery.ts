@@ -5,7 +5,7 @@
  */
 
 import { counted } from '../../../lib/format';
-import { count, listOf, nameOrId, oneOf, optional, text } from '../../../lib/schema';
+import { count, listOf, nameOrId, oneOf, optional, RETIRED, text } from '../../../lib/schema';
 import type { Application } from '../../rules/application';
 import { announceStopped, ownedBy } from '../../rules/bot-owners';
 import { allowsUrgent, UrgentOptOuts } from '../../rules/escalations';
@@ -17,7 +17,6 @@ import { byId, type Credential, Credentials, isLink } from '../../state/credenti
 import { type EditablePerson, isBot, People, type Person, Role } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { UserGroups } from '../../state/user-groups';
-import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { THEFT_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
@@ -66,7 +65,6 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
   }
   // If the victim is a member and no start of the theft was given, suspect everybody whom they ever invited; a member has
   // only a few invitees. A recently demoted victim is treated as an admin, because the thief may have demoted them.
-  const isEnabled = state.isEnabled(VERSION_0_6);
   const wasAdmin = victim.role === 'admin' || grantsOf(state, victim.key, since).some((one) => one.kind === 'demotion');
   const invitees = wasAdmin || chosen !== undefined ? [] : withDescendants(state, victim, roots);
   const traced = traceTheft(state, roots, { kept, since, grantsSince: since });
@@ -77,10 +75,10 @@ function suspectsOf(state: ChatState, victim: Person, { by, since: chosen }: Rec
   const holders = new Set([by?.owner, victim.key, ...tree.map((row) => holderOf(state, row))]);
   const unknown = [...state.admins]
     .filter((key) => roots.length > 0 && !holders.has(key))
-    .filter((key) => !isEnabled || grantsOf(state, key, since).some(({ kind }) => kind === 'unknown'))
+    .filter((key) => grantsOf(state, key, since).some(({ kind }) => kind === 'unknown'))
     .map((key) => state.people.get(key) as Person)
     .sort((a, b) => a.number - b.number);
-  return { tree, ended: isEnabled ? tree : invitees, unknown, since, wasAdmin };
+  return { tree, invitees, unknown, since, wasAdmin };
 }
 
 /** Tells the admins where to look for a thief's changes that a recovery does not undo; undefined if the victim could make none. */
@@ -106,8 +104,8 @@ function someOf(names: readonly string[]): string {
 
 export function suspendSuspects(application: Application, victim: Person, recovery: Recovery): void {
   const { state } = application;
-  const { tree, ended, unknown, since, wasAdmin } = suspectsOf(state, victim, recovery);
-  if (!state.isEnabled(VERSION_0_6)) return suspendInvitees(application, victim, ended, since);
+  const { tree, invitees, unknown, since, wasAdmin } = suspectsOf(state, victim, recovery);
+  if (!state.isPastFormat(21)) return suspendInvitees(application, victim, invitees, since);
   application.work.chargeScan(recovery.by?.owner ?? victim.key, tree.length);
   // The recovery revokes the tokens of the victim's own bots, but not of former bots that an admin has taken over. Revoke
   // those too if that admin is suspected of being the thief.
@@ -143,7 +141,7 @@ export function suspendSuspects(application: Application, victim: Person, recove
  */
 export function resetPagingSettings(application: Application, person: EditablePerson): void {
   const { state } = application;
-  if (person.state === 'invited' || !state.isEnabled(VERSION_0_6)) return;
+  if (person.state === 'invited' || !state.isPastFormat(21)) return;
   const { key } = person;
   const { pausedUntil, quietHours, ignored } = state.table(Settings).of(key);
   const levels = person.levels.filter(({ level }) => level === 'all');
@@ -169,7 +167,6 @@ export function resetPagingSettings(application: Application, person: EditablePe
 }
 
 export const recoveryEffect = query('recovery-effect', {
-  since: VERSION_0_6,
   summary:
     "the accounts that somebody's credentials let in or promoted since a time, by default in the last 30 days, which a recovery suspends; `made` has their bots and links; for admins",
   args: { nick: nameOrId, since: optional(count) },
@@ -177,7 +174,7 @@ export const recoveryEffect = query('recovery-effect', {
     id: count,
     name: text,
     role: Role,
-    status: oneOf(['affected', 'suspended', 'recovered', 'stays', 'unknown']),
+    status: oneOf(['affected', 'suspended', 'recovered', RETIRED, 'unknown']),
     made: listOf(text),
   },
   advice: 'give a later time',
@@ -186,15 +183,14 @@ export const recoveryEffect = query('recovery-effect', {
     const victim = findPerson(state, nick);
     if (!victim) return explain(refuse('no-such-person', nick)).message;
     const by = state.credentialWithKey(actor.device);
-    const { tree, ended, unknown, since: began } = suspectsOf(state, victim, { by, since }, time);
-    const recovered = recoveredWith(state, victim, ended, began);
-    const ending = new Set(ended);
+    const { tree, unknown, since: began } = suspectsOf(state, victim, { by, since }, time);
+    const recovered = recoveredWith(state, victim, tree, began);
     const accounts = accountsIn(state, victim, tree)
       .filter(({ key }) => !recovered.some((one) => one.key === key))
       .map(({ key, first, rows }) => {
         const { nick: name, role } = state.people.get(key) as Person;
         const made = rows.filter((row) => isLink(row) || row.owner !== key).map((row) => labelOf(state, row));
-        const status = first.isUnconfirmed ? 'suspended' : ending.has(first) ? 'affected' : 'stays';
+        const status = first.isUnconfirmed ? 'suspended' : 'affected';
         return { id: first.id, name, role, status, made } as const;
       });
     const rowsOf = (people: readonly Person[], status: 'recovered' | 'unknown') =>

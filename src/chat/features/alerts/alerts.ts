@@ -31,7 +31,6 @@ import {
   titleOfCard,
 } from '../../values/alerts';
 import { refuseCards } from '../../values/cards';
-import { VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonRef } from '../../values/ids';
 import { MAX_HEARTBEAT_SECONDS, MAX_STRING_BYTES, MIN_HEARTBEAT_SECONDS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK, roomLabel } from '../../values/names';
@@ -44,7 +43,7 @@ import { refuseResponder } from '../on-call/responses';
 import { alertAboutUnreachable, unreachableChanges } from './admin-alerts';
 import { byImportance, updateCard } from './card-messages';
 import { expectHeartbeat, isLookDue, jobFailed, lookAtHeartbeats, takeSuccess } from './heartbeats';
-import { dueEscalations, pageOrHold } from './paging-of-0.5';
+import { dueEscalations, pageOrHold } from './paging-of-format-21';
 import { onRequestAccepted, reportRefusal } from './refused-requests';
 import { applyReport, refuseOneMoreRoom, resolveByHand, SUMMARY_MS } from './reports';
 import { answeredAlerts, resolveAnswered, testAlert } from './test-alerts';
@@ -78,7 +77,7 @@ const resolve = roomCommand('resolve-alert', { index: countFrom(1) }, (request, 
   const isStranger = (isBot(person) && card.author !== person.number) || person.role === 'anonymous';
   const refusal = isStranger
     ? refuse('only-people-resolve')
-    : state.isEnabled(VERSION_0_6)
+    : state.isPastFormat(21)
       ? refuseResponder(request, card)
       : refuseResponse(state, room, actor);
   if (!refusal && card.resolvedAt === undefined) resolveByHand(application, card, person);
@@ -97,7 +96,7 @@ const setGroup = command(
   { nick: nameOrId, group: optional(Name), severity: withDefault(Threshold, 'default') },
   (request, { nick, group: written, severity: threshold }): Result => {
     const { application, state, author } = request;
-    if (state.isEnabled(VERSION_0_6)) return setAlertGroup(request, nick, written, threshold);
+    if (state.isPastFormat(21)) return setAlertGroup(request, nick, written, threshold);
     const severity = severityOfThreshold(threshold);
     const bot = ownBot(request, nick);
     if ('code' in bot) return bot;

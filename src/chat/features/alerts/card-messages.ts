@@ -22,7 +22,6 @@ import {
   titleOfAlert,
 } from '../../values/alerts';
 import type { Card } from '../../values/cards';
-import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { isConversation, NOTICE_SENDER_NICK } from '../../values/names';
@@ -109,8 +108,8 @@ function takeChanges(application: Application, before: AlertCard, by?: string): 
     total: all.length,
     reports: all.reduce((most, one) => Math.max(most, one.reports), 0),
     listed: all.length > 1 || before.cardKey === SUMMARY ? listOf(all) : undefined,
-    revision: state.isEnabled(VERSION_0_6) ? state.position + 1 : undefined,
-    whyNoPage: isOpen && state.isEnabled(VERSION_0_6) ? explainNoPage(state, before) : undefined,
+    revision: state.isPastFormat(21) ? state.position + 1 : undefined,
+    whyNoPage: isOpen && state.isPastFormat(21) ? explainNoPage(state, before) : undefined,
   };
   const resolver = by
     ? ({ via: 'chat', person: state.personNamed(by)?.number } as const)
@@ -183,7 +182,7 @@ export function updateCard(application: Application, before: AlertCard, by?: str
   // A card that goes on firing forgets its ended alerts after a day, so a search must find those in the reply.
   const isForgetful =
     all.length > MAX_LISTED_ALERTS || (status.firing > 0 && named.some((one) => one.state !== 'firing'));
-  const searchable = state.isEnabled(VERSION_0_6) && (Boolean(replaced) || (isForgetful && named.length > 0));
+  const searchable = state.isPastFormat(21) && (Boolean(replaced) || (isForgetful && named.length > 0));
   reply(application, card, lines.join('\n'), { inRoom: isBack, searchable });
 
   // A summary card collects its changes, so an alert that has ended may never have been shown.
@@ -202,7 +201,7 @@ export function updateCard(application: Application, before: AlertCard, by?: str
 export function listAlerts(application: Application, card: AlertCard, alerts?: readonly Alert[]): void {
   const { state } = application;
   const all = state.table(Alerts).ofMessage(card);
-  if (!state.isEnabled(VERSION_0_6) || all.length <= MAX_LISTED_ALERTS) return;
+  if (!state.isPastFormat(21) || all.length <= MAX_LISTED_ALERTS) return;
   const lists: string[] = [];
   let freeBytes = 0;
   for (const { label } of (alerts ?? all.sort(byImportance)).filter((one) => one.label !== '')) {

@@ -9,7 +9,6 @@ import { feature } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { adviceOn, DISK_EVENT_FIELDS, type DiskEvent, formatDiskEvent } from '../../values/disk-events';
 import { shorten } from '../../values/text';
 import { type AdminResult, adminCommand } from '../rooms/moderation';
@@ -29,7 +28,7 @@ export const DiskEvents = table('incidents', {
   row: record({ ...DISK_EVENT_FIELDS, at: count, isAcknowledged: flag }),
   key: ({ id }) => id,
   bounds: (limits) => ({ rows: MAX_DISK_EVENTS, text: limits.textBytes }),
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /**
@@ -60,7 +59,7 @@ function tellOf(application: Application, { id, kind, text }: DiskEvent, state: 
   };
   const alerts = [{ key: id, state, severity: 'critical', label: '' }] as const;
   const message = state === 'firing' ? `Health notice: ${card.text}` : `Acknowledged: ${text}.`;
-  const urgent = state === 'firing' && application.state.isEnabled(VERSION_0_6);
+  const urgent = state === 'firing' && application.state.isPastFormat(21);
   if (kind !== 'repair') alertAdmins(application, { alerts, card, cardKey: id, urgent }, message);
   else if (state === 'firing') tellAdmins(application, message);
 }
@@ -91,13 +90,14 @@ const acknowledge = adminCommand('acknowledge-incidents', {}, ({ application }):
  * The command that acknowledges one disk event. `shown` is the event's text as the query `health` has shown it to the
  * admin, so that an event which the admin has not seen is not acknowledged by accident.
  */
-const acknowledgeOne = {
-  ...adminCommand('acknowledge-incident', { shown: text }, ({ application }, { shown }): AdminResult => {
+const acknowledgeOne = adminCommand(
+  'acknowledge-incident',
+  { shown: text },
+  ({ application }, { shown }): AdminResult => {
     acknowledgeDiskEvents(application, (diskEvent) => formatDiskEvent(diskEvent) === shown);
     return 'acknowledged an incident of the disks';
-  }),
-  since: VERSION_0_6,
-};
+  },
+);
 
 export const diskEvents = feature({
   commands: [acknowledge, acknowledgeOne],

@@ -18,7 +18,7 @@ import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { alertKey, GAP_KEY_PREFIX } from '../../values/alerts';
 import { maxCardBytes } from '../../values/cards';
-import { MAX_MEMBERS, VERSION_0_6 } from '../../values/cluster';
+import { MAX_MEMBERS } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
@@ -48,7 +48,7 @@ export const Gaps = table('gapReports', {
   indexes: { author: ({ author }) => author, waiting: ({ postAt }) => (postAt === undefined ? undefined : 1) },
   bounds: (limits) => ({ rows: limits.people + 1 }),
   deleteOn: { personErased: ['author'], personForgotten: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** `wasOff`: the gateway did not run in this time. That is a gap only if the servers have just come back from a stop too. */
@@ -206,7 +206,7 @@ function recordOwned(application: Application, gap: Gap, room: Room): void {
 }
 
 export const gaps = feature({
-  commands: [{ ...reportGap, since: VERSION_0_6 }],
+  commands: [reportGap],
   queries: [standbyList],
   tables: [Gaps],
   timedWork: { order: 10, isDue, run: postGap },

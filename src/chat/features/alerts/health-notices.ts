@@ -19,7 +19,6 @@ import {
   MAX_BACKUP_SUBJECTS,
   REPORT_FIELDS,
 } from '../../values/backup-report';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { formatDiskEvent } from '../../values/disk-events';
 import { DAY_MS } from '../../values/limits';
 import { BACKUP_ROW, backupFacts, restoreTestIn } from '../../values/restore-test';
@@ -47,7 +46,7 @@ export type HealthNotice = Of<typeof HealthNotice>;
  * (0 for a new notice), so a duplicate does nothing.
  */
 const CHANGE = { key: Label, after: count, announced: Announced, text };
-/** The log entry that sends `text` to all admins. It occurs only in rounds that were written before `VERSION_0_5`. */
+/** The log entry that sends `text` to all admins. It occurs only in rounds of format 20. */
 export const Announce = typed('announce', CHANGE);
 export const AnnounceAlerts = typed('announce-alerts', { ...CHANGE, ...ALERT_REPORT });
 export type AnnounceAlerts = Of<typeof AnnounceAlerts>;
@@ -67,7 +66,7 @@ export const LastBackup = singleRow('lastBackup', record({ round: count, at: cou
 });
 
 export const ReportBackup = typed('backup-report', REPORT_FIELDS);
-/** Like `ReportBackup`, for a report with figures. It occurs only once `VERSION_0_6` is enabled. */
+/** Like `ReportBackup`, for a report with figures. Rounds of format 21 do not have it. */
 export const ReportBackupFigures = typed('backup-figures', { ...REPORT_FIELDS, ...FIGURE_FIELDS });
 
 /**
@@ -78,15 +77,15 @@ const BackupReports = table('backupReports', {
   row: record({ ...REPORT_FIELDS, at: count, succeededAt: count }),
   key: ({ subject }) => subject,
   bounds: () => ({ rows: MAX_BACKUP_SUBJECTS }),
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
-/** The figures of the backups in `BackupReports`. They have their own table, because 0.5.0 could not read longer rows. */
+/** The figures of the backups in `BackupReports`. They have their own table, because the stored rows of that one cannot gain fields. */
 const BackupFigures = table('backupFigures', {
   row: record({ subject: REPORT_FIELDS.subject, ...FIGURE_FIELDS, streakAt: count }),
   key: ({ subject }) => subject,
   bounds: () => ({ rows: MAX_BACKUP_SUBJECTS }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /**
@@ -106,7 +105,7 @@ export function recordBackup(state: ChatState, round: number): void {
 
 /** Returns the log entry that records a report. It leaves out the figures until all servers can read them. */
 export function backupEntryOf(state: ChatState, report: BackupReport) {
-  const hasFigures = (report.pointMs ?? report.bytes ?? report.keyMs) !== undefined && state.isEnabled(VERSION_0_6);
+  const hasFigures = (report.pointMs ?? report.bytes ?? report.keyMs) !== undefined && state.isPastFormat(21);
   return { ...report, type: hasFigures ? 'backup-figures' : 'backup-report' } as const;
 }
 
@@ -123,7 +122,7 @@ export function applyBackupReport(state: ChatState, report: BackupReport): void 
   const succeededAt = problem === '' ? at : (reports.get(subject)?.succeededAt ?? 0);
   const hasTurned = (problem === '') !== (reports.get(subject)?.problem === '');
   reports.put({ subject, problem, isOnDataDisk, at, succeededAt });
-  if (!state.isEnabled(VERSION_0_6)) return;
+  if (!state.isPastFormat(21)) return;
   const before = figures.get(subject);
   const { pointMs = before?.pointMs, bytes = before?.bytes } = report;
   const keyMs = Math.max(report.keyMs ?? 0, before?.keyMs ?? 0) || undefined;
@@ -184,7 +183,6 @@ const health = query('health', {
 const backups = query('backups', {
   summary:
     'the continuous backups: the `time` of the last success, the size, and the result of the restore test with the time of its last success. 0 means never or unknown; for admins',
-  since: VERSION_0_6,
   row: BACKUP_ROW,
   answer: ({ state, actor }) => {
     if (!state.actsAsAdmin(actor)) return onlyAdminsMay(state, actor, 'see backups and health notices');

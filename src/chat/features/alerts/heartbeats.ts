@@ -20,7 +20,6 @@ import type { ChatState } from '../../state/state';
 import { asPerson } from '../../values/actor';
 import { alertKey, HEARTBEAT_KEY } from '../../values/alerts';
 import { maxCardBytes, refuseCards } from '../../values/cards';
-import { VERSION_0_6 } from '../../values/cluster';
 import { type PersonKey, withoutCommand } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { type Refusal, refuse } from '../../values/refusals';
@@ -95,7 +94,7 @@ export function takeHeartbeat(application: Application, sender: PersonKey, { ale
 export function takeSuccess(application: Application, webhook: Person): boolean {
   const { state } = application;
   const room = roomOf(state, webhook, '');
-  if (!room || !state.isEnabled(VERSION_0_6)) return false;
+  if (!room || !state.isPastFormat(21)) return false;
   if (state.table(Alerts).get(alertKey(webhook.number, room.key, HEARTBEAT_KEY))?.state !== 'firing') return false;
   const alerts = [{ key: HEARTBEAT_KEY, state: 'resolved', severity: 'critical', label: '' }] as const;
   applyReport(application, withoutCommand(webhook.nick, webhook.number), room.key, { alerts, urgent: false });
@@ -105,7 +104,7 @@ export function takeSuccess(application: Application, webhook: Person): boolean 
 /** `output` is the end of what the job has written, which the gateway has escaped. */
 const FAILURE = { exitStatus: optional(countTo(255)), output: text };
 
-const fail = command('job-failed', FAILURE, (request, { exitStatus, output }): Result => {
+export const jobFailed = command('job-failed', FAILURE, (request, { exitStatus, output }): Result => {
   const { application, state, person, actor, author } = request;
   if (person.role !== 'webhook') return refuse('only-webhooks');
   const room = roomOf(state, person, '');
@@ -126,8 +125,6 @@ const fail = command('job-failed', FAILURE, (request, { exitStatus, output }): R
   const alerts = [{ key: HEARTBEAT_KEY, state: 'firing', severity: 'critical', label: '' }] as const;
   applyReport(application, author, room.key, { alerts, card, urgent: false });
 });
-
-export const jobFailed = { ...fail, since: VERSION_0_6 };
 
 /** Fires or resolves the alert about a missing heartbeat. @returns false if the webhook cannot post now */
 function report(application: Application, { key, seconds }: Heartbeat, alertState: 'firing' | 'resolved'): boolean {
@@ -150,10 +147,10 @@ function hasLostAlert(state: ChatState, { key, isOverdue }: Heartbeat): boolean 
   return isOverdue && ![...rooms.keys()].some((room) => state.table(Alerts).has(alertKey(number, room, HEARTBEAT_KEY)));
 }
 
-/** Whether sweeps must check this heartbeat. Under the rules of 0.5.0, an overdue one fired again only if it had lost its alert. */
+/** Whether sweeps must check this heartbeat. Under the rules of format 21, an overdue one fires again only if it has lost its alert. */
 function isWaiting(state: ChatState, row: Heartbeat): boolean {
   if (isLockedOut(state, (state.people.get(row.key) as Person).number)) return false;
-  return !row.isOverdue || hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);
+  return !row.isOverdue || hasLostAlert(state, row) || state.isPastFormat(21);
 }
 
 export function isLookDue(state: ChatState, { monotonicTime: now }: Now): boolean {
@@ -188,7 +185,7 @@ export function lookAtHeartbeats(application: Application): void {
   const heartbeats = state.table(Heartbeats);
   for (const before of heartbeats.rows().filter((one) => isWaiting(state, one))) {
     const row = afterLook(before, application);
-    const repeats = state.isEnabled(VERSION_0_6);
+    const repeats = state.isPastFormat(21);
     const isLate = row.dueAt <= monotonicTime || (repeats && hasLostAlert(state, row));
     if (isLate && work.isSpent) application.cleanUp = 'partial';
     const isReported = isLate && !work.isSpent && report(application, row, 'firing');

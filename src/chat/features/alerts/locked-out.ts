@@ -15,7 +15,6 @@ import { PagingCards, TrackedAlerts } from '../../state/paging';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN } from '../../values/ids';
 import { giveUp } from '../on-call/urgent';
 import { announce } from '../on-call/urgent-state';
@@ -29,7 +28,7 @@ const REPLY = 'This message pages nobody any more, because its sender has lost a
  */
 export function endPagesOf(application: Application, accounts: readonly Person[]): void {
   const { state } = application;
-  for (const account of state.isEnabled(VERSION_0_6) ? accounts : []) {
+  for (const account of state.isPastFormat(21) ? accounts : []) {
     const stopped = stopPaging(application, account);
     if (stopped > 0)
       tellOwner(

@@ -17,7 +17,6 @@ import type { ChatState } from '../../state/state';
 import { type MessageId, messageKey } from '../../state/table';
 import { HEARTBEAT_KEY } from '../../values/alerts';
 import type { Card } from '../../values/cards';
-import { VERSION_0_5 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
@@ -58,7 +57,7 @@ export function expireHistory(application: Application, room: string, floor: Mar
   const ended = {
     'open alert card': open.length - cards.length,
     'unanswered urgent message': urgent.length - escalations.length,
-    'pinned message': state.isEnabled(VERSION_0_5) ? expiring(state.table(Pins).ofRoom(room)).length : 0,
+    'pinned message': state.isPastFormat(20) ? expiring(state.table(Pins).ofRoom(room)).length : 0,
   };
   const saved = cards.map((card) => rowsOf(state, card));
   state.moveFloor(state.editRoom(room), floor);

@@ -8,7 +8,6 @@ import { alertGroupOf } from '../../rules/paging-rights';
 import { isBot } from '../../state/people';
 import { HttpStatus, openRefusalOf, RefusedRequests, refusalKey } from '../../state/refused-requests';
 import { MAX_REFUSAL_UNITS, seriousnessOf } from '../../values/alerts';
-import { VERSION_0_6 } from '../../values/cluster';
 import { HOST_ADMIN } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MAX_STRING_BYTES, MINUTE_MS } from '../../values/limits';
 import { refuse } from '../../values/refusals';
@@ -19,7 +18,7 @@ const QUIET_MS = 10 * MINUTE_MS;
 
 const FIELDS = { status: HttpStatus, reason: textTo(MAX_REFUSAL_UNITS), isEmpty: optional(flag) };
 
-const report = command('request-refused', FIELDS, ({ application, state, person }, sent): Result => {
+export const reportRefusal = command('request-refused', FIELDS, ({ application, state, person }, sent): Result => {
   const { status, reason, isEmpty = false } = sent;
   const refusal = isBot(person) ? refuseText(reason, { textBytes: MAX_STRING_BYTES }) : refuse('only-webhooks');
   if (refusal) return refusal;
@@ -37,8 +36,6 @@ const report = command('request-refused', FIELDS, ({ application, state, person 
   if (person.inviter === HOST_ADMIN) tellAdmins(application, text);
   else tell(application, person.inviter, shorten(text, state.limits.textBytes));
 });
-
-export const reportRefusal = { ...report, since: VERSION_0_6 };
 
 /** Lets a webhook's gap end, because an alert or a heartbeat of it has been accepted. */
 export function onRequestAccepted({ state }: Application, author: number): void {

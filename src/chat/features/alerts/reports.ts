@@ -35,7 +35,6 @@ import {
   UNREAD_KEY,
 } from '../../values/alerts';
 import { movedMentions } from '../../values/cards';
-import { VERSION_0_6 } from '../../values/cluster';
 import { HOUR_MS, MAX_MENTIONS, MINUTE_MS } from '../../values/limits';
 import type { Resolution } from '../../values/notified';
 import { refuse } from '../../values/refusals';
@@ -55,7 +54,7 @@ import {
   type Touched,
   updateCard,
 } from './card-messages';
-import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-0.5';
+import { hasJustPaged, onCardResolved, publishAndPageOnce } from './paging-of-format-21';
 import { type Novelty, noteTextChange, noveltyOf, wordingOf } from './text-changes';
 
 /** How many cards one author may post in a room within this time. Further alerts go to the summary card. */
@@ -88,7 +87,7 @@ function changeBy(event: AlertEvent, known: Alert | undefined, application: Appl
   const wasFiring = known?.state === 'firing';
   const hasJustEnded = monotonicTime < (known?.endedAt ?? 0) + LATE_MS;
   if (newer !== undefined && newer < 0) {
-    if (!application.state.isEnabled(VERSION_0_6)) return 'ignore';
+    if (!application.state.isPastFormat(21)) return 'ignore';
     // An outage that has lasted beyond the stored start is the stored one, whose `startsAt` has moved. An older one ended before it.
     const overlaps = state === 'resolved' && (event.endsAt ?? 0) > (known?.startsAt as number);
     if (overlaps && known?.state !== 'resolved') return wasFiring ? 'end' : 'confirm-end';
@@ -122,7 +121,7 @@ function usedBy(state: ChatState, declaration: TableDeclaration, author: number)
 
 /** Returns up to which size an author may fill a table. The last quarter is kept for Synod and the trusted webhooks. */
 function shareOfAll(state: ChatState, author: number, { ofAll }: { readonly ofAll: number }): number {
-  return !state.isEnabled(VERSION_0_6) || author === 0 || trustedGroupOf(state, author) ? ofAll : 0.75 * ofAll;
+  return !state.isPastFormat(21) || author === 0 || trustedGroupOf(state, author) ? ofAll : 0.75 * ofAll;
 }
 
 /**
@@ -163,14 +162,14 @@ export function applyReport(
   application.work.chargeRows(application.state.personNumbered(author.number)?.key ?? '', report.alerts.length);
   const mentioned = mentionedBy(application.state, report, resolution);
   const publish: Publish = (touched, mention) => publishCard(application, reader, touched, mention, resolution);
-  if (application.state.isEnabled(VERSION_0_6)) return publishAndPage(application, reader, mentioned, publish);
+  if (application.state.isPastFormat(21)) return publishAndPage(application, reader, mentioned, publish);
   for (const one of reader.changed) publishAndPageOnce(application, one, { urgent: report.urgent, mentioned }, publish);
   for (const index of reader.acknowledged) acknowledgeFor(application, { room, index }, author.number);
 }
 
 /** Removes the unknown alerts from a report that is marked with `KNOWN_ONLY_KEY`, so that they take no rows and displace none. */
 function applicablePart(state: ChatState, author: Author, room: string, report: AlertReport): AlertReport {
-  if (report.cardKey !== KNOWN_ONLY_KEY || !state.isEnabled(VERSION_0_6)) return report;
+  if (report.cardKey !== KNOWN_ONLY_KEY || !state.isPastFormat(21)) return report;
   const alerts = report.alerts.filter(({ key }) => state.table(Alerts).has(alertKey(author.number, room, key)));
   return { ...report, alerts };
 }
@@ -274,14 +273,14 @@ class ReportReader {
 
   /** Decides whether a report continues the outage of an alert that fires, or the end of that outage was never sent (ADR 106). */
   private outageOf({ state, startsAt }: AlertEvent, known: Alert | undefined): Outage {
-    if (state !== 'firing' || known?.state !== 'firing' || !this.state.isEnabled(VERSION_0_6)) return 'same';
+    if (state !== 'firing' || known?.state !== 'firing' || !this.state.isPastFormat(21)) return 'same';
     if (startsAt !== undefined && known.startsAt !== undefined) return startsAt > known.startsAt ? 'either' : 'same';
     if (!isSentOnce(this.report) || this.isCopy(known)) return 'same';
     return this.application.time - known.lastAt >= RETURN_MS ? 'new' : 'either';
   }
 
   private isCopy({ lastAt }: Alert): boolean {
-    return this.state.isEnabled(VERSION_0_6) && Math.abs(this.application.time - lastAt) < COPY_MS;
+    return this.state.isPastFormat(21) && Math.abs(this.application.time - lastAt) < COPY_MS;
   }
 
   /** Returns an alert's label on a card. On the summary card, it begins with the title of the card that the alert did not get. */
@@ -291,7 +290,7 @@ class ReportReader {
 
   /** Takes the texts of the repeated alerts, unless the report has changed their card anyway. Call it after the last `take`. */
   takeTexts(): void {
-    if (!this.state.isEnabled(VERSION_0_6) || this.author.number === 0) return;
+    if (!this.state.isPastFormat(21) || this.author.number === 0) return;
     for (const index of new Set(this.repeated.map((one) => one.index))) {
       const [card] = this.state.table(AlertCards).ofMessage({ room: this.room, index });
       if (!card || this.touched.has(index)) continue;
@@ -341,7 +340,7 @@ class ReportReader {
    */
   private track(alert: Parameters<typeof onFiring>[1], outage: Outage): boolean {
     const { state, author, report } = this;
-    const isTracked = state.isEnabled(VERSION_0_6) && (author.number > 0 || report.urgent);
+    const isTracked = state.isPastFormat(21) && (author.number > 0 || report.urgent);
     return isTracked && onFiring(this.application, alert, alwaysPages(report), outage);
   }
 
@@ -380,8 +379,8 @@ class ReportReader {
     const authors = accountsOf(state, account).map((one) => state.people.get(one)?.number ?? 0);
     const named = new Set(report.alerts.map((event) => this.known(event)));
     const forgotten = alerts.customIndex.oldest(authors, needed, named);
-    // Version 0.5.0 scanned all ended alerts. The charge decides which commands a round defers, so its rounds keep that charge.
-    const scanned = state.isEnabled(VERSION_0_6) ? forgotten.length : alerts.customIndex.count(authors);
+    // Rounds of format 21 are charged for a scan of all ended alerts, and the charge decides which commands a round defers.
+    const scanned = state.isPastFormat(21) ? forgotten.length : alerts.customIndex.count(authors);
     this.application.work.chargeScan(account, scanned);
     alerts.deleteAll(forgotten);
     return free();
@@ -397,7 +396,7 @@ class ReportReader {
     const { state, application } = this;
     const wouldPage =
       this.report.urgent || groupToPage(state, summary.author, event.severity, alwaysPages(this.report));
-    const isNews = state.isEnabled(VERSION_0_6)
+    const isNews = state.isPastFormat(21)
       ? wouldPage && this.track({ ...summary, key: OVERFLOW_KEY, severity: 'critical' }, 'same')
       : wouldPage && !hasJustPaged(summary, application.monotonicTime);
     if (summary.isFull && !isNews) return;
@@ -432,7 +431,7 @@ class ReportReader {
     const isFull = cards.size >= shareOfAll(state, author.number, MAX_ALERT_CARDS);
     if (isFull || usedBy(state, AlertCards, author.number) >= MAX_ALERT_CARDS.ofOne) return false;
     // On the summary card, a test alert would wait for that card's next page, and acknowledging it would cover real alerts.
-    if ([TEST_KEY, UNREAD_KEY].includes(cardKey) && state.isEnabled(VERSION_0_6)) return true;
+    if ([TEST_KEY, UNREAD_KEY].includes(cardKey) && state.isPastFormat(21)) return true;
     const isRecent = (one: AlertCard) => one.room === room && one.postedAt > application.monotonicTime - BURST.ms;
     return cards.find('author', author.number).filter(isRecent).length < BURST.cards;
   }

@@ -9,7 +9,6 @@ import { PagingSettings, type TrackedAlert, TrackedAlerts } from '../../state/pa
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { alertKey, TEST_KEY } from '../../values/alerts';
-import { VERSION_0_6 } from '../../values/cluster';
 import { withoutCommand } from '../../values/ids';
 import { refuse } from '../../values/refusals';
 import { whyUnableToReport } from '../on-call/coverage';
@@ -18,7 +17,7 @@ import { allowanceOf, useAllowance } from '../on-call/urgent-state';
 import { onRequestAccepted } from './refused-requests';
 import { applyReport, refuseOneMoreRoom } from './reports';
 
-const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request, { nick }): Result => {
+export const testAlert = command('test-alert', { nick: withDefault(nameOrId, '') }, (request, { nick }): Result => {
   const { application, state, person } = request;
   const webhook = nick === '' || person.role === 'webhook' ? person : visibleWebhook(request, nick);
   if ('code' in webhook) return webhook;
@@ -43,8 +42,6 @@ const test = command('test-alert', { nick: withDefault(nameOrId, '') }, (request
   const card = { title: `Test alert from ${webhook.nick}`, text };
   applyReport(application, withoutCommand(webhook.nick, number), room, { alerts, card, urgent: false });
 }).publish('let a bot or webhook fire a test alert, which pages like a real one and ends when it is acknowledged');
-
-export const testAlert = { ...test, since: VERSION_0_6 };
 
 /** The alerts that are to be resolved now, because they resolve themselves and somebody has answered them. */
 export function answeredAlerts(state: ChatState): readonly TrackedAlert[] {

@@ -10,7 +10,6 @@ import { EmailAddresses, emailOf, Identities, UNCHECKED } from '../../rules/iden
 import { isOriginalSignOn } from '../../state/credentials';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 
 /**
@@ -22,7 +21,7 @@ export const DeviceLinks = table('deviceLinks', {
   key: ({ person }) => person,
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personForgotten: ['key'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /**
@@ -30,8 +29,8 @@ export const DeviceLinks = table('deviceLinks', {
  * if they have no such identity, or if their account was created by signing in with it.
  */
 export function deviceLinkOf(state: ChatState, person: PersonKey) {
-  if (!state.isEnabled(VERSION_0_5) || !state.table(Identities).has(person)) return undefined;
-  // Links from 0.4.0 or from an import have no row here. For those, assume that the address came with the identity.
+  if (!state.isPastFormat(20) || !state.table(Identities).has(person)) return undefined;
+  // Links from format 20 or from an import have no row here. For those, assume that the address came with the identity.
   const links = state.everHeldBy(person).filter(({ kind }) => kind === 'single sign-on');
   const assumed =
     links[0] && !links.some(isOriginalSignOn) ? { person, since: links[0].since, gaveAddress: true } : undefined;

@@ -12,7 +12,6 @@ import { refuseCode, tokenHashOf } from '../../rules/preconditions';
 import { type Credential, CredentialKind, Credentials, isLink, SCOPES } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { Name, type PersonKey } from '../../values/ids';
 import { MAX_CREDENTIAL_IDS, THEFT_MS } from '../../values/limits';
 import { PAGER_SERVICES } from '../../values/pager-services';
@@ -93,7 +92,7 @@ function removedMakersOf(
   for (let maker = untrustedParentOf(row); maker?.owner === row.owner; maker = untrustedParentOf(maker))
     makers.push(maker);
   const began = since || state.time - THEFT_MS;
-  return makers.filter(({ isRevoked, lastUse }) => isRevoked && lastUse >= began && state.isEnabled(VERSION_0_5));
+  return makers.filter(({ isRevoked, lastUse }) => isRevoked && lastUse >= began && state.isPastFormat(20));
 }
 
 /**
@@ -135,10 +134,10 @@ const remove = command('remove-device', { ...SELECTION, stolen: optional(flag) }
   if (given.stolen && ended.length > 0) {
     const report = `reported a device as lost or stolen, which ended ${counted(ended.length, 'credential')}`;
     application.audit(author, report);
-    if (state.isEnabled(VERSION_0_5)) tellQuietly(application, person.key, `You have ${report}.`, [credential.key]);
+    if (state.isPastFormat(20)) tellQuietly(application, person.key, `You have ${report}.`, [credential.key]);
     else tell(application, person.key, `You have ${report}.`);
   }
-  if (state.isEnabled(VERSION_0_6)) {
+  if (state.isPastFormat(21)) {
     if (given.stolen) askForRecovery(request, given.since);
     else reportLeftovers(request, given.device);
   }

@@ -9,7 +9,6 @@ import { workingBotsOf } from '../../rules/bot-owners';
 import { byId, type Credential, Credentials } from '../../state/credentials';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { THEFT_MS } from '../../values/limits';
 
@@ -31,7 +30,7 @@ export const Grants = table('grants', {
   indexes: { person: ({ person }) => person, by: ({ by }) => by || undefined },
   bounds: (limits) => ({ rows: limits.people * MAX_GRANTS }),
   deleteOn: { personForgotten: ['person'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** A person's grants from this time on, oldest first. */
@@ -46,7 +45,7 @@ export function recordGrant(state: ChatState, person: PersonKey, kind: Grant['ki
   const evicted = earlier.slice(0, 1 - MAX_GRANTS);
   // If the person's list is full of recent grants, record no more. Otherwise a thief could add grants until the one that
   // reveals the theft is evicted.
-  if (!state.isEnabled(VERSION_0_6) || evicted.some((one) => one.time >= time - THEFT_MS)) return;
+  if (!state.isPastFormat(21) || evicted.some((one) => one.time >= time - THEFT_MS)) return;
   state.table(Grants).deleteAll(evicted);
   state.table(Grants).put({ person, number: (earlier.at(-1)?.number ?? 0) + 1, kind, by, time });
 }

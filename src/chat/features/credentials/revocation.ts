@@ -9,7 +9,6 @@ import { cancelLink } from '../../rules/temporary-accounts';
 import { byId, type Credential, Credentials, isLink, isOneTimeCode } from '../../state/credentials';
 import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { type PersonKey, withoutCommand } from '../../values/ids';
 import { MAX_INVITATIONS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
@@ -46,7 +45,7 @@ export function endJoinLinks(
   which: 'all' | 'used',
 ): void {
   const { state } = application;
-  for (const link of state.isEnabled(VERSION_0_5) ? state.table(JoinLinks).rows() : []) {
+  for (const link of state.isPastFormat(20) ? state.table(JoinLinks).rows() : []) {
     const row = state.credentialWithHash(link.code) as Credential;
     if (!state.isUsable(row) || (which === 'used' && !link.joined.includes(number))) continue;
     state.revoke(row);
@@ -143,8 +142,8 @@ export function suspendInvitees(
   since: number,
 ): void {
   const { state } = application;
-  const isEnabled = state.isEnabled(VERSION_0_6);
-  const recovered = isEnabled ? recoveredWith(state, victim, rows, since) : [];
+  const isPastFormat21 = state.isPastFormat(21);
+  const recovered = isPastFormat21 ? recoveredWith(state, victim, rows, since) : [];
   const recoveredKeys = new Set(recovered.map(({ key }) => key));
   const held = rows.filter((row) => !row.isRevoked && holderOf(state, row) !== victim.key);
   const revoked = held.filter((row) => recoveredKeys.has(holderOf(state, row)));
@@ -155,14 +154,14 @@ export function suspendInvitees(
   for (const row of revoked) revoke(application, row);
   for (const row of others) {
     // Only end the sessions, and keep the contact methods, so that they work again once an admin confirms the account.
-    if (isEnabled) application.endSessionsOf(row, refuse('account-unconfirmed'));
+    if (isPastFormat21) application.endSessionsOf(row, refuse('account-unconfirmed'));
     else application.disconnect(row, refuse('account-unconfirmed'));
     if (isLink(row)) revoke(application, row);
     else state.table(Credentials).merge({ id: row.id, isUnconfirmed: true });
   }
   const tellOfLoss = (consequence: string) =>
     tellAdmins(application, `${victim.nick} has lost a device, so ${consequence}`);
-  if (!isEnabled) {
+  if (!isPastFormat21) {
     if (others.length > 0)
       tellOfLoss(
         'people who were invited with it are suspended. Confirm those whom you know under People, or see /people waiting.',

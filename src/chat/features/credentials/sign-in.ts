@@ -23,7 +23,6 @@ import { type EditablePerson, isBot, type Person } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import type { MessageId } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
 import { HOST_ADMIN, type PersonKey, withoutCommand } from '../../values/ids';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { PAGER_SERVICES, type PagerService } from '../../values/pager-services';
@@ -48,7 +47,7 @@ export function issue(application: Application, source: Credential | undefined, 
     state.people.get(fields.owner)?.state === 'invited' && ['device', 'single sign-on'].includes(fields.kind);
   const row = state.addCredential({ ...madeWith(source), ...fields });
   if (!source || isJoining) return row;
-  if (!state.isEnabled(VERSION_0_5)) tell(application, source.owner, formatAddition(state, row, source));
+  if (!state.isPastFormat(20)) tell(application, source.owner, formatAddition(state, row, source));
   else if (row.owner === source.owner && !isLink(row)) {
     const maker = state.table(Credentials).get(String(row.parent));
     if (maker) sendSecurityNotice(application, maker, row, formatAddition(state, row, maker));
@@ -121,7 +120,7 @@ function sendSecurityNotice(
   application.work.chargeScan(owner, all.length);
   // Drop the notices that are no longer unread on any remaining credential.
   notices.deleteAll(all.filter((notice) => ![maker, ...others].some((row) => isUnreadOn(state, row, notice))));
-  // Unmute the conversation that has the notices. Version 0.4.0 allowed muting it.
+  // Unmute the conversation that has the notices. The rules of format 20 allow muting it.
   const person = state.editPerson(owner);
   person.levels = person.levels.filter((one) => one.room !== room);
 }

@@ -7,7 +7,6 @@ import { visibleNumbered } from '../../rules/visibility';
 import type { Person } from '../../state/people';
 import { conversationKey, listenersOf } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5 } from '../../values/cluster';
 import { displayNameOf, FULL_NAME } from '../../values/display-names';
 import { Name } from '../../values/ids';
 import { MAX_MENTIONS } from '../../values/limits';
@@ -21,7 +20,7 @@ const setLevel = roomCommand('level', { level: Level }, (request, { level }, roo
   const { application, state, person } = request;
   const others = levelsOf(state, person).filter((one) => one.room !== room.key);
   const isUsual = level === usualLevel(room.key);
-  if (!isUsual && room.key === conversationKey(person.key, person.key) && state.isEnabled(VERSION_0_5))
+  if (!isUsual && room.key === conversationKey(person.key, person.key) && state.isPastFormat(20))
     return refuse('muting-alarms');
   if (!isUsual && others.length >= MAX_LEVELS) return refuse('too-many-levels', MAX_LEVELS);
   person.levels = isUsual ? others : [...others, { room: room.key, level }];

@@ -13,7 +13,6 @@ import { isBot } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { personalKey, table } from '../../state/table';
 import { asPerson } from '../../values/actor';
-import { VERSION_0_5 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS } from '../../values/limits';
 import { roomLabel } from '../../values/names';
@@ -63,7 +62,7 @@ const later = command(
     const key = personalKey(person.key, { room: room.key, index });
     if (!on) return reminders.has(key) ? reminders.delete(key) : refuse('not-kept-for-later');
     const checked = checkedMessage(request, room, index);
-    const outlived = 'code' in checked && state.isEnabled(VERSION_0_5) ? reminders.get(key) : undefined;
+    const outlived = 'code' in checked && state.isPastFormat(20) ? reminders.get(key) : undefined;
     const message = refuseEndDate(application, at) ?? outlived ?? checked;
     if ('code' in message) return message;
     const own = reminders.find('person', person.key);
@@ -125,8 +124,8 @@ export const reminders = feature({
   triggers: {
     personErased(state, { number }) {
       const table = state.table(Reminders);
-      // The rules of 0.4.0 deleted the reminders of the person's messages.
-      if (!state.isEnabled(VERSION_0_5)) table.deleteAll(table.find('author', number));
+      // The rules of format 20 delete the reminders of the person's messages.
+      if (!state.isPastFormat(20)) table.deleteAll(table.find('author', number));
     },
   },
   access: { guests: ['later', 'reminders'] },

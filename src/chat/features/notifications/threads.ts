@@ -11,7 +11,6 @@ import { isBot, type Person } from '../../state/people';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { personalKey, type Tables, table } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
 import { DAY_MS } from '../../values/limits';
 import { roomLabel } from '../../values/names';
 import { levelOf } from '../../values/notification-levels';
@@ -116,7 +115,7 @@ function setFollowing(state: ChatState, person: number, { room, root }: ThreadId
  */
 export function hasExpiredAlone(state: ChatState, { key: room, floor, options }: Room, root: number): boolean {
   if (root > floor.index || !options.includes('announcements')) return false;
-  return state.isEnabled(VERSION_0_5) && !state.table(Threads).has(threadKey({ room, root }));
+  return state.isPastFormat(20) && !state.table(Threads).has(threadKey({ room, root }));
 }
 
 export function readerOf(state: ChatState, thread: ThreadId, person: number): Reader | undefined {

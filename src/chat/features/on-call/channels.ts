@@ -12,7 +12,6 @@ import { onlyAdminsMay } from '../../rules/preconditions';
 import { hasAccess } from '../../rules/visibility';
 import type { ChatState } from '../../state/state';
 import { UserGroups } from '../../state/user-groups';
-import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import { HOUR_MS, TESTS_PER_HOUR } from '../../values/limits';
 import { Delivery, formatDelivery } from '../../values/mail';
@@ -111,13 +110,10 @@ const own = query('notification-channels', {
     ]),
 });
 
-/**
- * Lists the channels whose health checks fail.
- * @param hasMail whether the configuration has a mail server, if the caller knows that
- */
-function failingChannels(state: ChatState, hasMail = false) {
+/** Lists the channels whose health checks fail. */
+function failingChannels(state: ChatState) {
   return channelHealth(state)
-    .filter(({ channel, level }) => (level === 'unused' ? hasMail && channel === 'mail' : level !== 'ok'))
+    .filter(({ level }) => level !== 'unused' && level !== 'ok')
     .map(({ text, advice, level }) => ({ text, advice, isProblem: level === 'problem' }));
 }
 
@@ -168,14 +164,11 @@ const problems = query('channel-problems', {
 
 const forDoctor = query('channel-checkup', {
   summary: 'the rows of channel-problems that are not among the health checks; for synod doctor',
-  args: { hasMail: flag },
+  // Nothing reads the argument, but a query's fields cannot change.
+  args: { unused: flag },
   row: PROBLEM,
   isForGateways: true,
-  // The health checks cover the channels only once all servers are upgraded.
-  answer: (context, { hasMail }) => [
-    ...(context.state.isEnabled(VERSION_0_6) ? [] : failingChannels(context.state, hasMail)),
-    ...problemsOf(context),
-  ],
+  answer: problemsOf,
   format: () => [],
 });
 

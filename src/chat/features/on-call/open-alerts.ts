@@ -15,7 +15,6 @@ import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { alertKey, highestSeverity, isStale, SEVERITIES, titleOfCard } from '../../values/alerts';
-import { VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER } from '../../values/ids';
 import { isConversation, roomLabel } from '../../values/names';
 import { OPEN_ALERT_ROW, type OpenAlertRow } from '../../values/schedules';
@@ -101,17 +100,12 @@ export function openAlertsOf(reader: Reader, cards: readonly AlertCard[], max: n
   });
 }
 
-/** The rules of 0.5.0 know no owners, so every alert would seem to page nobody. */
-const NOT_UPGRADED = 'this list needs all servers upgraded; until then, each room lists its own alerts';
-
 export const openAlerts = query('open-alerts', {
-  since: VERSION_0_6,
   summary: `the cards with firing alerts in all rooms that you may read, or in one; those that page you first, and at most ${MAX_ROWS}`,
   args: { room: optional(nameOrId) },
   row: OPEN_ALERT_ROW,
   answer: (context, { room: name }) => {
     const { state, actor } = context;
-    if (!state.isEnabled(VERSION_0_6)) return NOT_UPGRADED;
     const room = name === undefined ? undefined : readableRoom(context, name);
     if (name !== undefined && !room) return noSuchRoom(name);
     const cards = room ? state.table(AlertCards).ofRoom(room.key) : state.table(AlertCards).rows();
@@ -125,7 +119,6 @@ export const openAlerts = query('open-alerts', {
 });
 
 export const alertRooms = query('alert-rooms', {
-  since: VERSION_0_6,
   summary: 'your rooms that have cards with firing alerts, and how many of those cards nobody owns',
   row: { room: text, firing: count, unowned: count },
   scope: personalScope,

@@ -20,7 +20,6 @@ import { isBot } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { chosenAddressWarning, needsCode } from '../../values/chosen-address';
-import { VERSION_0_6 } from '../../values/cluster';
 import { hashOfCode } from '../../values/codes';
 import type { EventRun } from '../../values/events';
 import { Name, type PersonKey } from '../../values/ids';
@@ -47,8 +46,6 @@ import { queueTestPage } from '../outbox/queue';
 import { contactMethodProblem, presentOffer, senderOf } from '../outbox/senders';
 import { acknowledgeCard } from './responses';
 import { recordAcknowledgement } from './urgent';
-
-const SINCE = { since: VERSION_0_6 };
 
 // ---- Setting up ---------------------------------------------------------------------------------------------------
 
@@ -216,7 +213,6 @@ function rowOf(state: ChatState, person: PersonKey, pager: Pager, mayShowAddress
 }
 
 const ownPagers = query('pagers', {
-  ...SINCE,
   summary:
     'your pagers, and with the status none the other services that the chat offers; only a credential with the scope full gets the addresses',
   row: {
@@ -249,13 +245,7 @@ const ownPagers = query('pagers', {
 });
 
 export const pagers = feature({
-  commands: [
-    { ...setPager, ...SINCE },
-    { ...removePager, ...SINCE },
-    { ...acknowledgePage, ...SINCE },
-    { ...pagerCode, ...SINCE },
-    { ...confirmPager, ...SINCE },
-  ],
+  commands: [setPager, removePager, acknowledgePage, pagerCode, confirmPager],
   queries: [ownPagers],
   tables: [Pagers, PagerSetups, PagerRings],
   access: {

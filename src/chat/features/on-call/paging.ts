@@ -40,7 +40,6 @@ import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { groupNamed, groupNumbered, type UserGroup } from '../../state/user-groups';
 import { formatThreshold, Threshold } from '../../values/alerts';
-import { VERSION_0_6 } from '../../values/cluster';
 import { CoverageLevel, formatLevel } from '../../values/coverage';
 import { Name, type PersonRef, withoutCommand } from '../../values/ids';
 import { MAX_SNOOZE_MINUTES, MIN_EXPIRY_MINUTES, MINUTE_MS } from '../../values/limits';
@@ -60,7 +59,6 @@ import {
 } from './responses';
 import type { Asker } from './user-groups';
 
-const SINCE = { since: VERSION_0_6 };
 const SnoozeMinutes = countTo(MAX_SNOOZE_MINUTES);
 
 // ---- Acknowledging and snoozing -----------------------------------------------------------------------------------
@@ -283,7 +281,6 @@ export function forgetPages(state: ChatState): void {
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
 const coverage = query('coverage', {
-  ...SINCE,
   summary:
     'whom each bot or webhook that you may know would page now; or the one with a name, or those that page a group',
   args: { nick: optional(nameOrId), group: optional(Name) },
@@ -393,13 +390,7 @@ function longestWaitingFirst(state: ChatState): readonly string[] {
 }
 
 export const paging = feature({
-  commands: [
-    { ...acknowledge, ...SINCE },
-    { ...snooze, ...SINCE },
-    { ...snoozeWebhook, ...SINCE },
-    { ...setExpiry, ...SINCE },
-    { ...setHealthGroup, ...SINCE },
-  ],
+  commands: [acknowledge, snooze, snoozeWebhook, setExpiry, setHealthGroup],
   queries: [coverage],
   tables: [TrackedAlerts, PagingCards, AlertEscalations, PagingSettings, PagingClock, TextChanges],
   triggers: {
@@ -408,10 +399,10 @@ export const paging = feature({
     },
     clockSetBack(state, ms) {
       const clock = state.table(PagingClock);
-      if (state.isEnabled(VERSION_0_6)) clock.merge({ setBackMs: clock.of().setBackMs + ms });
+      if (state.isPastFormat(21)) clock.merge({ setBackMs: clock.of().setBackMs + ms });
     },
     timeSkipped(state, from, to) {
-      if (state.isEnabled(VERSION_0_6)) state.table(PagingClock).merge({ skipped: { from, to } });
+      if (state.isPastFormat(21)) state.table(PagingClock).merge({ skipped: { from, to } });
     },
   },
   access: { guests: ['acknowledge-alerts', 'snooze'], accounts: ['set-alert-expiry', 'set-health-group'] },

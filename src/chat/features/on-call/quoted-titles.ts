@@ -11,7 +11,6 @@ import { maxRoomKeyUnits } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { messageKey, table } from '../../state/table';
 import type { Triggers } from '../../state/triggers';
-import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import { withoutCommand } from '../../values/ids';
 import { DAY_MS, MAX_EDIT_BYTES } from '../../values/limits';
@@ -45,7 +44,7 @@ export const QuotingNotices = table('quotingNotices', {
     'cards.room': maxRoomKeyUnits(limits),
     untitled: limits.textBytes,
   }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** Whether one more notice in this conversation may have titles. */

@@ -16,7 +16,6 @@ import {
 } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
-import { VERSION_0_6 } from '../../values/cluster';
 import { Name } from '../../values/ids';
 import {
   DAY_MS,
@@ -37,7 +36,6 @@ import { onCall, preview, shiftList } from './shift-queries';
 import { availabilityIn, shiftsOf, TOLERANCE_MS } from './shifts';
 import { findMembers, formatNames } from './user-groups';
 
-const SINCE = { since: VERSION_0_6 };
 const IsoInstant = textTo(64);
 
 // ---- The rotation -------------------------------------------------------------------------------------------------
@@ -253,12 +251,7 @@ function change({ application, actor }: Request, schedule: Schedule, informed: r
 }
 
 export const schedules = feature({
-  commands: [
-    { ...setSchedule, ...SINCE },
-    { ...removeSchedule, ...SINCE },
-    { ...addOverride, ...SINCE },
-    { ...cancelOverride, ...SINCE },
-  ],
+  commands: [setSchedule, removeSchedule, addOverride, cancelOverride],
   queries: [onCall, shiftList, preview, openAlerts, alertRooms],
   tables: [Schedules, OverrideRates, QuotingNotices],
   triggers: {

@@ -9,11 +9,10 @@ import { AlertGroups } from '../../state/alerts';
 import type { Person } from '../../state/people';
 import { type Schedule, scheduleOf } from '../../state/schedules';
 import { groupNumbered, type UserGroup, UserGroups } from '../../state/user-groups';
-import { VERSION_0_6 } from '../../values/cluster';
 import { OBSTACLES } from '../../values/coverage';
 import { Name } from '../../values/ids';
 import { DAY_MS, MAX_PAGED } from '../../values/limits';
-import { explain, type Refusal, refuse } from '../../values/refusals';
+import { explain, type Refusal } from '../../values/refusals';
 import { ON_CALL_ROW, type OnCallRow, type Responder, SHIFT_ROW, type ShiftRow } from '../../values/schedules';
 import { contactKindsOf } from './coverage';
 import { planHandovers } from './handover-times';
@@ -103,7 +102,6 @@ function formatOnCall({ group, onCall, until, next }: OnCallRow, dateOf: DateOf)
 }
 
 export const onCall = query('on-call', {
-  since: VERSION_0_6,
   summary:
     'who is on call, until when, and who is next, for each group that has a schedule or that alerts page; or for one group',
   args: { group: optional(Name) },
@@ -132,7 +130,6 @@ function formatShiftRow({ nick, from, to }: Pick<ShiftRow, 'nick' | 'from' | 'to
 }
 
 export const shiftList = query('shifts', {
-  since: VERSION_0_6,
   summary: "the present shift of a group's schedule and those of at least the next 90 days, with times in ISO 8601",
   args: { group: Name },
   row: { nick: text, from: text, to: optional(text) },
@@ -155,13 +152,11 @@ export const shiftList = query('shifts', {
 });
 
 export const preview = query('preview-schedule', {
-  since: VERSION_0_6,
   summary: 'the next shifts that `set-schedule` would give with these fields',
   args: SCHEDULE_FIELDS,
   row: SHIFT_ROW,
   answer: (context, fields) => {
     const { state, time = state.time } = context;
-    if (!state.isEnabled(VERSION_0_6)) return messageOf(refuse('schedules-need-upgrade'));
     const proposed = proposedSchedule({ ...context, time }, fields, planHandovers);
     if ('code' in proposed) return messageOf(proposed);
     const { shifts } = lookAt(context, proposed.schedule);

@@ -20,7 +20,6 @@ import { peopleIn, Schedules, scheduleOf } from '../../state/schedules';
 import type { ChatState } from '../../state/state';
 import { type UserGroup, UserGroups } from '../../state/user-groups';
 import type { Threshold } from '../../values/alerts';
-import { VERSION_0_6 } from '../../values/cluster';
 import { lookupIdOf } from '../../values/codes';
 import { shareBytes } from '../../values/encoded-size';
 import type { PersonKey } from '../../values/ids';
@@ -250,7 +249,6 @@ export function hasNewStandbyList(state: ChatState): boolean {
 }
 
 export const standbyList = query('standby-list', {
-  since: VERSION_0_6,
   summary: 'whom a gateway pages while it reaches no majority; no row if the list still has the digest that is known',
   args: { known: text },
   row: STANDBY_LIST,

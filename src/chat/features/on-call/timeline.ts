@@ -18,7 +18,6 @@ import { isBot, type Person } from '../../state/people';
 import type { ChatState } from '../../state/state';
 import { messageKey } from '../../state/table';
 import { groupNumbered } from '../../state/user-groups';
-import { VERSION_0_6 } from '../../values/cluster';
 import { TIMELINE_DAYS } from '../../values/limits';
 import { levelOf } from '../../values/notification-levels';
 import { CHANNELS } from '../../values/outbox';
@@ -139,7 +138,6 @@ const timelineLines = (rows: readonly TimelineRow[], { index }: { index: number 
 };
 
 const timelineQuery = query('timeline', {
-  since: VERSION_0_6,
   summary:
     "the timeline of an alert's card or an urgent message: who was paged and who not, each attempt with its result, and who responded; a repetition is counted in its first row",
   args: { room: nameOrId, index: countFrom(1) },

@@ -7,7 +7,6 @@ import { type UrgentMessage, UrgentMessages } from '../../rules/escalations';
 import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type MessageId, table } from '../../state/table';
-import { VERSION_0_5 } from '../../values/cluster';
 import { PersonKey, withoutCommand } from '../../values/ids';
 import { HOUR_MS, URGENT_PER_HOUR } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
@@ -23,7 +22,7 @@ export const UrgentAllowances = table('urgentAllowances', {
   key: ({ payer }) => payer,
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personForgotten: ['key'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /**

@@ -22,7 +22,6 @@ import { partnersIn } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type MessageId, messageKey } from '../../state/table';
 import { groupNumbered } from '../../state/user-groups';
-import { VERSION_0_6 } from '../../values/cluster';
 import type { EventRun } from '../../values/events';
 import { type PersonKey, withoutCommand } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MAX_PAGED, MINUTE_MS, URGENT_REPEAT_MS } from '../../values/limits';
@@ -154,14 +153,14 @@ function mayBePaged(state: ChatState, person: Person | undefined, room: string, 
 
 /** Whether a page can get a person's attention, so that a fallback group should wait for them. */
 function mayBeWoken(state: ChatState, person: Person, { payer }: UrgentMessage): boolean {
-  if (!state.isEnabled(VERSION_0_6) || hasOpenClient(state, person)) return true;
+  if (!state.isPastFormat(21) || hasOpenClient(state, person)) return true;
   return workingContactMethods(state, person).some((one) => !pagerOf(state, one) || mayRing(state, payer, false));
 }
 
 /** Whether one of an escalation's groups has a fallback group that has not been paged yet. */
 function hasFallbackLeft(state: ChatState, { groups }: UrgentMessage): boolean {
   const fallbacks = groups.flatMap(({ group }) => groupNumbered(state, group)?.fallback?.group ?? []);
-  return state.isEnabled(VERSION_0_6) && fallbacks.some((next) => !groups.some(({ group }) => group === next));
+  return state.isPastFormat(21) && fallbacks.some((next) => !groups.some(({ group }) => group === next));
 }
 
 /**
@@ -295,7 +294,7 @@ export function recordAcknowledgement(application: Application, row: UrgentMessa
   addToTimeline(application, row, [{ what: 'acknowledged', person: person.number, ...way }]);
   settle(application, person, row);
   announce(application, row, { state: 'acknowledged', byPerson: person.number }, person.nick);
-  // Under the rules of 0.5.0, a person's acknowledgement also cancels the pages of this sender that are held back for the
+  // Under the rules of format 21, a person's acknowledgement also cancels the pages of this sender that are held back for the
   // same recipients in this room. No card is held under later rules.
   const cards = application.state.table(AlertCards);
   for (const card of isBot(person) ? [] : cards.find('author', row.author))
@@ -341,7 +340,7 @@ const acknowledge = roomCommand('acknowledge', { index: countFrom(1) }, (request
   if (!row) return refuse('not-urgent', index);
   // A person who was paged may always acknowledge, even if they are muted or the room is archived.
   if (!row.called.includes(person.number) && row.author !== person.number) {
-    if (person.role === 'guest' && state.isEnabled(VERSION_0_6)) return refuse('guest-not-paged');
+    if (person.role === 'guest' && state.isPastFormat(21)) return refuse('guest-not-paged');
     const isStranger = isBot(person) || person.role === 'anonymous';
     const refusal = isStranger ? refuse('only-people-acknowledge') : refuseResponse(state, room, actor);
     if (refusal) return refusal;

@@ -13,7 +13,6 @@ import type { Room } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { WatchdogFailure } from '../../values/channel-health';
-import { VERSION_0_6 } from '../../values/cluster';
 import { MINUTE_MS } from '../../values/limits';
 import { NOTICE_SENDER_NICK } from '../../values/names';
 import { refuse } from '../../values/refusals';
@@ -34,7 +33,7 @@ const WatchdogFailures = table('watchdogFailures', {
   key: ({ failure }) => failure.host,
   bounds: () => ({ rows: MAX_FAILURES }),
   expiresAt: ({ at }) => at + REPORTED_MS,
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 export function watchdogFailuresOf(state: ChatState): readonly WatchdogFailure[] {
@@ -80,4 +79,4 @@ const checkPaging = gatewayCommand(
   },
 );
 
-export const watchdog = feature({ commands: [{ ...checkPaging, since: VERSION_0_6 }], tables: [WatchdogFailures] });
+export const watchdog = feature({ commands: [checkPaging], tables: [WatchdogFailures] });

@@ -11,7 +11,6 @@ import { tell } from '../../rules/notices';
 import { isTest, recordTest } from '../../rules/notification-tests';
 import { Credentials } from '../../state/credentials';
 import { conversationKey } from '../../state/rooms';
-import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey } from '../../values/ids';
 import { Problem } from '../../values/mail';
 import { NOTICE_SENDER_NICK } from '../../values/names';
@@ -179,7 +178,7 @@ function recordMail(application: Application, person: PersonKey, attempt: Attemp
   const { state } = application;
   const { id, result, problem: refusal } = attempt;
   const isAboutAddress = result !== 'skipped' && result !== 'unavailable';
-  if (isAboutAddress && !state.isEnabled(VERSION_0_6)) state.table(MailService).merge({ refusal });
+  if (isAboutAddress && !state.isPastFormat(21)) state.table(MailService).merge({ refusal });
   if (isAboutAddress && person) state.table(MailSettings).merge({ person, refusal });
   const mail = state.table(TransactionalMails).get(String(id));
   if (mail?.status === 'waiting') endTransactionalMail(application, mail, result === 'accepted', refusal);
@@ -210,12 +209,7 @@ const offer = gatewayCommand(
       : void recordOffer(application, channel, { session, problem, serverUrl }),
 );
 
-const SINCE = { since: VERSION_0_6 };
-
 export const attempts = feature({
-  commands: [
-    { ...report, ...SINCE },
-    { ...offer, ...SINCE },
-  ],
+  commands: [report, offer],
   tables: [ChannelOffers, ServiceFailures, AttemptCounts, UnacceptedPages, PageWaits, SecondDismissals],
 });

@@ -10,7 +10,6 @@ import { hasAccess } from '../../rules/visibility';
 import { Credentials } from '../../state/credentials';
 import type { ChatState } from '../../state/state';
 import { singleRow, table } from '../../state/table';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MAILS_OF_ALL } from '../../values/limits';
 import { DELIVERY, MAIL_ADDRESS, Problem } from '../../values/mail';
@@ -34,7 +33,7 @@ export const MailSettings = table('mailboxes', {
   defaults: { person: '', verified: '', setBy: 0, setAt: 0, unread: false, refusal: '' },
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personForgotten: ['key'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 /** A transactional mail, which carries a secret code: either an invitation, or the confirmation of an address. */
@@ -60,7 +59,7 @@ export const TransactionalMails = table('letters', {
   bounds: (limits) => ({ rows: MAILS_OF_ALL, room: 2 * limits.nameChars }),
   expiresAt: ({ at }) => at + DAY_MS,
   deleteOn: { personErased: ['by'], personForgotten: ['by'] },
-  since: VERSION_0_5,
+  firstFormat: 21,
 });
 
 export const MailService = {
@@ -73,7 +72,7 @@ export const MailService = {
        */
       session: textTo(16),
       problem: Problem,
-      /** Why the mail server refused the latest mail. Like `tellAgainAt`, it is written only until all servers are upgraded. */
+      /** Why the mail server refused the latest mail. Like `tellAgainAt`, only the rules of format 21 write it. */
       refusal: Problem,
       /** When the admins may next be told of a problem, on the log's monotonic clock. */
       tellAgainAt: count,
@@ -81,7 +80,7 @@ export const MailService = {
     }),
     { session: '', problem: '', refusal: '', tellAgainAt: 0, withTexts: true },
   ),
-  since: VERSION_0_5,
+  firstFormat: 21,
 };
 
 export function mailMethodOf(state: ChatState, person: PersonKey): ContactMethod | undefined {
@@ -119,7 +118,7 @@ export function forgetMailSettings(state: ChatState, person: PersonKey): void {
  * its address gets no mail unless the person asks for it
  */
 export function onVerified(state: ChatState, person: PersonKey, verified: string, isOriginal: boolean): void {
-  if (!state.isEnabled(VERSION_0_5) || !MAIL_ADDRESS.test(verified)) return;
+  if (!state.isPastFormat(20) || !MAIL_ADDRESS.test(verified)) return;
   const settings = state.table(MailSettings);
   settings.merge({ person, verified });
   const hasChosen = settings.of(person).setBy > 0;
@@ -149,7 +148,7 @@ export function endConfirmation(state: ChatState, person: PersonKey): void {
  * limits.
  */
 export function eraseInviteeAddresses(state: ChatState): void {
-  if (!state.isEnabled(VERSION_0_6)) return;
+  if (!state.isPastFormat(21)) return;
   const mails = state.table(TransactionalMails);
   const hasEnded = ({ invitation }: TransactionalMail) =>
     invitation > 0 && !state.table(Credentials).has(String(invitation));

@@ -22,7 +22,7 @@ export function recordPageAttempt(
   });
   const isIn = (list: QueueUpdate['sent']) => (page: QueueEntry) => list.some((one) => one.position === page.position);
   const waiting = pages.filter(({ isShown, escalation }) => !isShown && escalation.state === 'waiting');
-  // A gateway of 0.5.0 reports a refused push as skipped. It does not say which push has failed, but it sends pages first.
+  // The command `pushed` (format 22) reports a refused push as skipped. It does not say which push has failed, but it sends pages first.
   const isUnnamed = sent.length + ended.length === 0 && result !== 'accepted' && result !== 'skipped';
   const named = result === 'skipped' ? waiting.filter(isIn([...sent, ...ended])) : pages.filter(isIn(sent));
   const about = { person: state.people.get(key)?.number, method: method.number, channel, result };

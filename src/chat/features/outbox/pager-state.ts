@@ -8,7 +8,6 @@ import { budgetOwnerOf, isTrustedToPage } from '../../rules/budgets';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
 import { needsCode } from '../../values/chosen-address';
-import { VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER, PersonKey } from '../../values/ids';
 import { DAY_MS, HOUR_MS, MINUTE_MS, PAGER_RINGS_PER_DAY, PAGER_SETUPS } from '../../values/limits';
 import { Problem } from '../../values/mail';
@@ -68,7 +67,7 @@ export const Pagers = table('pagers', {
   deleteOn: { personErased: ['person'], personForgotten: ['person'] },
   onDelete: ({ person, method }, state) =>
     updateContactMethods(state, person, (one) => (one.number === method ? undefined : one)),
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The test pages of the last week that went to unconfirmed pagers, for `PAGER_SETUPS`. */
@@ -89,7 +88,7 @@ export const PagerSetups = table('pagerSetups', {
   expiresAt: ({ at }) => at + 7 * DAY_MS,
   sweepDelayMs: () => HOUR_MS,
   deleteOn: { personErased: ['by'], personForgotten: ['by'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** How often each budget owner has rung a pager in the day that began at `since`, on the log's monotonic clock. */
@@ -98,7 +97,7 @@ export const PagerRings = table('pagerRings', {
   key: ({ budgetOwner }) => budgetOwner,
   bounds: (limits) => ({ rows: limits.people }),
   deleteOn: { personForgotten: ['key'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 export function pagerOf(state: ChatState, { number }: Pick<ContactMethod, 'number'>): Pager | undefined {

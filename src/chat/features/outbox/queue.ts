@@ -9,7 +9,6 @@ import { isSecurityNoticeOn } from '../../rules/security-notices';
 import { PagingCards } from '../../state/paging';
 import type { ChatState } from '../../state/state';
 import type { MessageId } from '../../state/table';
-import { VERSION_0_5, VERSION_0_6 } from '../../values/cluster';
 import { NOTICE_SENDER, type PersonKey } from '../../values/ids';
 import { type AttemptResult, CHANNELS, type ChannelName, isPagerService } from '../../values/outbox';
 import {
@@ -108,7 +107,7 @@ export function queuePage(state: ChatState, person: PersonKey, message: Notified
 export function queueAtOnce(state: ChatState, method: ContactMethod, message: NotifiedMessage): void {
   noteSender(state, method);
   updateContactMethod(state, method.number, (one) => {
-    const failures = rulesOf(one).isOfDevice || !state.isEnabled(VERSION_0_6) ? one.failures : 0;
+    const failures = rulesOf(one).isOfDevice || !state.isPastFormat(21) ? one.failures : 0;
     return { ...enqueued(state, one, message, false), failures, retryAt: 0 };
   });
 }
@@ -185,7 +184,7 @@ export function updateQueue({ state, time }: Application, person: PersonKey, num
   const { result } = update;
   const isPaging = (one: QueuedNotification) => !one.isShown && escalationOf(state, person, one)?.state === 'waiting';
   // A dismissal proves nothing about the address, because many need no request.
-  const hasWorked = (result === 'accepted' && !isDismissal(update)) || !state.isEnabled(VERSION_0_5);
+  const hasWorked = (result === 'accepted' && !isDismissal(update)) || !state.isPastFormat(20);
   updateContactMethod(state, number, (method) => {
     const { failures, notifications } = method;
     if (result === 'ended' && CHANNELS[update.channel].isOfDevice) return undefined;

@@ -7,7 +7,6 @@ import { count, listOf, type Of, record } from '../../../lib/schema';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { type Tables, table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { MINUTE_MS } from '../../values/limits';
 import { type ContactMethod, MAX_NOTIFICATIONS, updateContactMethods } from './contact-methods';
@@ -29,7 +28,7 @@ export const SecondDismissals = table('secondDismissals', {
   bounds: (limits) => ({ rows: 2 * Pagers.bounds(limits).rows }),
   expiresAt: ({ at }) => at,
   onDelete: withdrawAgain,
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** Puts the pages that were withdrawn back into the queue. Those that are still in it will be withdrawn when they end. */

@@ -9,7 +9,6 @@ import type { Application } from '../../rules/application';
 import { isGatewaySession } from '../../rules/feature';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import type { PersonKey, SessionId } from '../../values/ids';
 import { Problem } from '../../values/mail';
 import { CHANNEL_NAMES, ChannelName } from '../../values/outbox';
@@ -31,7 +30,7 @@ export const ChannelOffers = table('channelOffers', {
   key: ({ channel, session }) => `${channel} ${session}`,
   indexes: { channel: ({ channel }) => channel },
   bounds: () => ({ rows: MAX_OFFERS * CHANNEL_NAMES.length }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 function isRunning(state: ChatState, session: string): boolean {
@@ -57,7 +56,7 @@ interface Offer {
 export function presentOffer(state: ChatState, channel: ChannelName): Offer | undefined {
   const pushes = { problem: '', ...state.table(PushSender).of() };
   const mail = state.table(MailService).of();
-  // A gateway of 0.5.0 makes no offers, and sends mail only while it also sends the pushes.
+  // In stored rounds up to format 22, a gateway may make no offers. It then sends mail only while it also sends the pushes.
   const withPushes =
     channel === 'web-push'
       ? pushes

@@ -10,7 +10,6 @@ import { isTest } from '../../rules/notification-tests';
 import { maxRoomKeyUnits } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { messageKey, singleRow, table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { DAY_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
@@ -53,14 +52,14 @@ export const ServiceFailures = table('serviceFailures', {
   expiresAt: ({ host, at }) => (host ? at + PUSH_FAILURES.keptMs : undefined),
   sweepDelayMs: () => DAY_MS,
   deleteOn: { personErased: ['owner'], personForgotten: ['owner'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 export const AttemptCounts = table('attemptCounts', {
   row: record({ channel: ChannelName, result: AttemptResult, attempts: count }),
   key: ({ channel, result }) => `${channel} ${result}`,
   bounds: () => ({ rows: CHANNEL_NAMES.length * ATTEMPT_RESULTS.length }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The escalations of which no service has accepted a page yet. `since` is on the log's monotonic clock. */
@@ -71,7 +70,7 @@ export const UnacceptedPages = table('unacceptedPages', {
   bounds: (limits) => ({ rows: UrgentMessages.bounds(limits).rows, room: maxRoomKeyUnits(limits) }),
   message: (row) => row,
   deleteOn: { personErased: ['author'] },
-  since: VERSION_0_6,
+  firstFormat: 22,
 });
 
 /** The histogram of the waits for a first accepted page. `within` has the number of waits up to each bound. */
@@ -81,7 +80,7 @@ export const PageWaits = {
     sumMs: 0,
     within: [],
   }),
-  since: VERSION_0_6,
+  firstFormat: 22,
 };
 
 export function serviceKey(channel: ChannelName, host = ''): string {
@@ -96,7 +95,7 @@ export function pushHostOf(method: ContactMethod): string {
 
 /** Starts or ends the wait for an escalation's first accepted page. Call this before the urgent message's row is stored. */
 export function timeEscalation({ state, monotonicTime: since }: Application, row: UrgentMessage): void {
-  if (!state.isEnabled(VERSION_0_6)) return;
+  if (!state.isPastFormat(21)) return;
   const { room, index, author } = row;
   const wasWaiting = state.table(UrgentMessages).get(messageKey(row))?.state === 'waiting';
   if (row.state !== 'waiting') state.table(UnacceptedPages).delete(messageKey(row));
@@ -107,7 +106,7 @@ export function timeEscalation({ state, monotonicTime: since }: Application, row
 export function countAttempt(application: Application, attempt: Attempt): void {
   const { state } = application;
   const { channel, id, result, sent } = attempt;
-  if (!state.isEnabled(VERSION_0_6)) return;
+  if (!state.isPastFormat(21)) return;
   const counts = state.table(AttemptCounts);
   counts.put({ channel, result, attempts: (counts.get(`${channel} ${result}`)?.attempts ?? 0) + 1 });
   // A service that takes a dismissal is reachable again, but may still refuse pages, so its failure stays as a warning.

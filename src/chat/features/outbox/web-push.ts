@@ -11,7 +11,6 @@ import { SecurityNotices, securityNoticesOn } from '../../rules/security-notices
 import { isBot } from '../../state/people';
 import { conversationKey } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_5 } from '../../values/cluster';
 import { type PersonKey, SessionId } from '../../values/ids';
 import { MAX_CONTACT_METHODS_OF_ONE } from '../../values/limits';
 import { PUSH_KEYS } from '../../values/outbox';
@@ -30,7 +29,7 @@ import {
   updateContactMethods,
 } from './contact-methods';
 import { NEW_NOTIFICATION, withNotification } from './queue';
-import { pushed, pushedUrgent } from './reports-of-0.5';
+import { pushed, pushedUrgent } from './reports-of-format-22';
 import { senderOf } from './senders';
 
 /** A person counts as active for this long after interacting with a device. */
@@ -76,7 +75,7 @@ const subscribe = command('subscribe', SUBSCRIPTION, (request, wanted): Result =
  * of a device that has no unread security notice. A thief therefore cannot evict the device to which such a notice must be pushed.
  */
 function evictedBy({ state, actor, application }: Request, all: readonly ContactMethod[]): ContactMethod | undefined {
-  if (!state.isEnabled(VERSION_0_5)) return all[0];
+  if (!state.isPastFormat(20)) return all[0];
   application.work.chargeScan(actor.person, all.length * state.table(SecurityNotices).count('owner', actor.person));
   const room = conversationKey(actor.person, actor.person);
   const hasNoSecurityNotice = ({ device }: ContactMethod) =>

@@ -24,7 +24,6 @@ import { isBot } from '../../state/people';
 import { conversationOf, maxRoomKeyUnits } from '../../state/rooms';
 import type { ChatState } from '../../state/state';
 import { table } from '../../state/table';
-import { VERSION_0_6 } from '../../values/cluster';
 import { PersonKey } from '../../values/ids';
 import { KeywordIndex } from '../../values/keywords';
 import { MAX_PAUSE_MINUTES } from '../../values/limits';
@@ -190,7 +189,7 @@ const quietHours = command(
 const ABBREVIATION = /^(?!UTC|UCT|GMT|[CEMW]ET|[EHM]ST|PRC|RO[CK])[a-z]{3}$/i;
 
 export function refuseTimeZone(state: ChatState, timeZone: string, hasQuietHours: boolean): Refusal | undefined {
-  if (state.isEnabled(VERSION_0_6) && ABBREVIATION.test(timeZone)) return refuse('abbreviated-time-zone', timeZone);
+  if (state.isPastFormat(21) && ABBREVIATION.test(timeZone)) return refuse('abbreviated-time-zone', timeZone);
   if (timeZone === '' ? !hasQuietHours : /^[\w/+-]+$/.test(timeZone)) return undefined;
   return refuse(hasQuietHours ? 'time-zone-needed' : 'bad-time-zone');
 }

@@ -4,7 +4,7 @@ import { eventsOf } from '../../../chat/values/events';
 import { clipped } from '../../../chat/values/text';
 import { linkOf } from '../../../client/session/invitations';
 import { eventOf } from '../../../client/session/log-events';
-import { type Note, noteOf } from '../../../client/text/notifications';
+import { noteOf } from '../../../client/text/notifications';
 import { baseUrlOf, counted } from '../../../lib/format';
 import type { Notification, PageContent } from '../channel';
 
@@ -58,12 +58,12 @@ export function mailMessage(mail: Notification, baseLink: string): MailMessage |
   if (kind === 'test') return written(first.tag, `Test from the chat at ${host}`, 'Mail reaches you.', footer);
   if (kind === 'all-clear' && page) return written(mail.stepId, page.title, page.text, page.url, footer);
   const entries = notes.map(({ title, body, link }) => [title, body, `${url}#${link}`].filter(Boolean).join('\n'));
-  if (kind !== 'page') {
+  if (kind !== 'page' || !page) {
     const subject = `${counted(notes.length, 'unread message')} in the chat at ${host}`;
     return written(`${first.tag}.${notes.at(-1)?.tag}`, subject, ...entries, footer);
   }
   const { position, time } = mail.sent[0] ?? {};
-  const [subject, ...paragraphs] = page ? pageParts(page) : plainPageParts(first, entries);
+  const [subject, ...paragraphs] = pageParts(page);
   return {
     ...written(`${position}.${time}`, `Urgent: ${subject}`, ...paragraphs, footer),
     thread: `${id}.${position}`,
@@ -81,10 +81,4 @@ function pageParts({ title, text, links, url, acknowledgeUrl }: PageContent): re
     `Acknowledge, without signing in. Until somebody does, this page is repeated:\n${acknowledgeUrl}`,
     ...[...links, { title: 'Open in the chat', url }].map((link) => `${link.title}:\n${link.url}`),
   ];
-}
-
-/** The same while a server of 0.5.0 is in the cluster, which cannot take an acknowledgement from a link. */
-function plainPageParts({ title, body }: Note, entries: readonly string[]): readonly string[] {
-  const advice = 'Open the link, and acknowledge the message. Until somebody does, it is repeated.';
-  return [[title, body].filter(Boolean).join(': '), ...entries, advice];
 }

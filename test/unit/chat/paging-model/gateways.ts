@@ -17,13 +17,13 @@ import {
   type PageReference,
 } from '../../../../src/chat/values/outbox';
 import type { DueNotification } from '../../../../src/protocol/wire/outbox';
-import { downgradeReport } from '../../../../src/protocol/wire/outbox-of-0.5';
 import type { Chosen } from '../../../../src/server/outbox/backlog';
 import { dueOf } from '../../../../src/server/outbox/due';
 import { notificationOf } from '../../../../src/server/outbox/notifications';
 import { withEdits } from '../../../../src/store/history/target-index';
 import { keyFor } from '../../../support/people';
 import { codeOf, confirming, reportOf } from '../../on-call/outbox';
+import { asStoredReport } from '../../on-call/stored-reports';
 import { GATEWAY } from '../on-call';
 import { VAPID } from '../subscribing';
 import { code, type Done, id, type World } from '../world';
@@ -58,7 +58,7 @@ interface Report {
 export class Gateways {
   /** What each failing service answers. */
   readonly results = new Map<ChannelName, AttemptResult>();
-  /** Whether pushes and mails are reported with the commands of 0.5.0. */
+  /** Whether pushes and mails are reported with the commands that stored rounds of format 22 may have. */
   isOld = false;
   /** The links of the pages for the webhooks' cards. The latest come last. */
   readonly links: Link[] = [];
@@ -224,7 +224,7 @@ export class Gateways {
     const { kind, channel, nick, sent } = due;
     const report: CommandOf<'report-attempt'> = reportOf(due, result);
     const isOld = this.isOld && !isPagerService(channel);
-    const command: Command = isOld ? downgradeReport(report, kind) : report;
+    const command: Command = isOld ? asStoredReport(report, kind) : report;
     const done = world.does((isOld && senderOf(world.state, channel)) || GATEWAY, command);
     if (done.outcomes[0]?.refusal) return;
     if (result !== 'accepted' || channel !== 'web-push')

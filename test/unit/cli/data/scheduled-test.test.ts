@@ -29,7 +29,7 @@ const STARTED = { ...BACKUP, subject: progressOf(BACKUP.subject) };
 
 async function stepsOf(backups: BackupHealth[], { isChosen = true, canRecord = true, backupError = '' } = {}) {
   const steps: unknown[] = [];
-  jest.mocked(healthOf).mockResolvedValue([{ incidents: [], backups }]);
+  jest.mocked(healthOf).mockResolvedValue([{ type: 'FullHealthReply', incidents: [], backups }]);
   jest.mocked(isDue).mockResolvedValue(isChosen);
   jest.mocked(recordSuccess).mockImplementation(async () => canRecord && steps.push('start') > 0);
   jest.mocked(recordResult).mockImplementation(async (_config, _transport, _subject, error) => void steps.push(error));

@@ -2,7 +2,6 @@
 
 import type { Command } from '../../../../src/chat/api/commands';
 import { openDiskEvents } from '../../../../src/chat/features/alerts/disk-events';
-import { VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import type { DiskEvent } from '../../../../src/chat/values/disk-events';
 import { asAdmin } from '../../../../src/cli/chat/admin-session';
 import { targetOf } from '../../../../src/cli/chat/target';
@@ -10,6 +9,7 @@ import { print } from '../../../../src/cli/common/context';
 import { acknowledge } from '../../../../src/cli/maintain/acknowledge';
 import { fetchFullReport } from '../../../../src/cli/maintain/status';
 import { keyFor } from '../../../support/people';
+import { VERSION_0_6 } from '../../../support/releases';
 import { runQuery } from '../../chat/queries';
 import { ALICE, BOB, verdicts, World } from '../../chat/world';
 

@@ -1,5 +1,4 @@
 import path from 'node:path';
-import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { requestCoverage, requestHealth } from '../../../../src/cli/common/server-requests';
 import { fetchReport, showReport } from '../../../../src/cli/maintain/status';
 import { loadConfig } from '../../../../src/config/load';
@@ -66,56 +65,30 @@ test('an empty server is shown as recovering if it is a member of a cluster that
 });
 
 /** A transport to servers of a protocol version, which give `reply` to all requests except that for their version. */
-function serversOf(version: number, reply: PeerEnvelope['message']) {
+function serversOf(reply: PeerEnvelope['message']) {
   const codec = createPeerCodec(config.cluster);
-  const lists = { members: [], used: [], connected: [] };
-  const report = {
-    id: 1,
-    speaks: version,
-    version,
-    logId: '',
-    generation: 0,
-    committed: 0,
-    votes: true,
-    leads: true,
-    ...lists,
-  };
   const asked: string[] = [];
   const sendRequest: Requester['sendRequest'] = async (payload) => {
     const request = codec.decodePeer(payload) as PeerEnvelope;
     asked.push(request.message.type);
-    const isAboutMembers = request.message.type === 'MembersRequest';
     return codec.encodePeer({
       ...request,
       from: 1,
-      message: isAboutMembers ? { type: 'MembersReply', report } : reply,
+      message: reply,
     });
   };
   return { asked, transport: { connectRequester: () => ({ sendRequest, close: () => {} }) } as unknown as Transport };
 }
 
-test.each([
-  [VERSION_0_5, undefined, ['MembersRequest']],
-  [VERSION_0_6, { gaps: [], channels: [], watchdogFailures: [] }, ['MembersRequest', 'CoverageRequest']],
-])(
-  'a server is asked for the gaps in the coverage only if it knows that request (version %i)',
-  async (version, gaps, expected) => {
-    const { transport, asked } = serversOf(version, {
-      type: 'CoverageReply',
-      gaps: [],
-      channels: [],
-      watchdogFailures: [],
-    });
-    expect([await requestCoverage(config, [1, 2, 3], transport), asked]).toEqual([gaps, expected]);
-  },
-);
+test('the first server is asked for the gaps in the coverage, with one request', async () => {
+  const coverage = { gaps: [], channels: [], watchdogFailures: [] };
+  const { transport, asked } = serversOf({ type: 'CoverageReply', ...coverage });
+  expect([await requestCoverage(config, [1, 2, 3], transport), asked]).toEqual([coverage, ['CoverageRequest']]);
+});
 
-test.each([
-  [VERSION_0_5, 'HealthRequest', 'HealthReply', undefined],
-  [VERSION_0_6, 'FullHealthRequest', 'FullHealthReply', 7],
-] as const)('a server of version %i is asked for its health with a %s', async (version, request, type, bytes) => {
+test("a server's health has the figures of its backups", async () => {
   const backup = { subject: 'bucket', problem: '', isOnDataDisk: false, succeededAt: 1, bytes: 7 };
-  const { transport, asked } = serversOf(version, { type, incidents: [], backups: [backup] });
+  const { transport, asked } = serversOf({ type: 'FullHealthReply', incidents: [], backups: [backup] });
   const [health] = await requestHealth(config, [1], transport, backup);
-  expect([health?.backups, asked]).toEqual([[{ ...backup, bytes }], ['MembersRequest', request]]);
+  expect([health?.backups, asked]).toEqual([[backup], ['FullHealthRequest']]);
 });

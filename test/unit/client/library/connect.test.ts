@@ -56,9 +56,9 @@ test('an AbortSignal cancels connect()', async () => {
   await expect(connect({ key, identity, nick: 'bot', signal: stop.signal })).rejects.toMatchObject({ code: 'aborted' });
 });
 
-test('the error for a refused token says what to do, also if a server of 0.5.0 has refused it', () => {
+test('the error for a refused token says what to do', () => {
   expect(errorOf({ code: 'bad-code', message: '' })).toMatchObject({
     code: 'bad-token',
-    message: expect.stringMatching(/ask its owner or an admin to renew it.*use it once with the HTTP API/),
+    message: expect.stringMatching(/ask its owner or an admin to renew it/),
   });
 });

@@ -7,7 +7,7 @@ const JOIN = { type: 'join', room: 'lobby' } as const;
 function challenge(script: Script) {
   script.deaf = true;
   script.assigned(1).look();
-  return requestsIn(script.says({ type: 'login-challenge', nonce: NONCE, bindsLogins: false }).look(), 'login')[0];
+  return requestsIn(script.says({ type: 'login-challenge', nonce: NONCE, unused: false }).look(), 'login')[0];
 }
 
 test('a new session sends its joins and its read request with the login, and repeats neither after the welcome', () => {

@@ -184,14 +184,6 @@ describe('when a client posts,', () => {
     expect(requestsIn(script.pass(5000).look(), 'query')).toEqual([]);
   });
 
-  test('a query with an alternative sends that if an older server cannot decode the first, and reports no error', () => {
-    const script = new Script().online();
-    const [first, second] = [queryOf('open-alerts', { room: 'lobby' }), queryOf('alert-cards', { room: 'lobby' })];
-    expect(requestsIn(script.sendQuery({ type: 'either', first, second }).look(), 'query')).toMatchObject([first]);
-    const told = script.says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown kind' }).look();
-    expect([requestsIn(told, 'query'), eventsIn(told, 'error')]).toMatchObject([[second], []]);
-  });
-
   test('if an old server refuses a subscription with new query types, the client retries without them, and includes them again on the next server', () => {
     const undecoded = { type: 'error', id: 0, seq: 0, code: 'bad-request', message: 'unknown query' } as const;
     const script = new Script().online();

@@ -76,7 +76,7 @@ export class Script {
       hidesHints?: () => boolean;
       after?: number;
       code?: string;
-      tokenSecret?: string;
+      isToken?: boolean;
       dialled?: DialledGateway;
       isOldGateway?: true;
       limits?: Partial<ClientLimits>;
@@ -105,7 +105,7 @@ export class Script {
       random: seededRandom(1),
       limits: { ...LIMITS, ...options.limits },
       code: options.code ?? '',
-      tokenSecret: options.tokenSecret,
+      isToken: options.isToken,
       history: options.history ?? 0,
       spareNicks: options.spareNicks ?? [],
       after: options.after,

@@ -1,28 +1,20 @@
-/**
- * A client normally sends a token's secret only in encrypted ("sealed") form. A server of 0.5.0 cannot decrypt it, and needs the plain
- * secret at the token's first use. These tests check when the client falls back to sending the plain secret (ADR 97).
- */
+/** Tests that no refusal makes a client send a token's secret in any other than its encrypted ("sealed") form (ADR 97). */
+import { identityOfToken } from '../../../../src/config/keys/token';
 import { requestsIn, Script } from './script';
 
-const TOKEN = { code: 'sealed', tokenSecret: 'secret' };
-const GATEWAY = { url: 'https://former/', chatUrl: undefined };
-const codesOf = (script: Script) => requestsIn(script.look(), 'open').map(({ code }) => code);
+const SECRET = 'abcdefghjkmnpqrstuvwxyz234';
 
-test('a client sends a balancer the plain token secret only after the sealed one was refused, and gives up after a second refusal', () => {
-  const script = new Script(TOKEN).assigned(1).refused('bad-code').refused('bad-code');
-  expect([codesOf(script), script.session.ended]).toEqual([['sealed', 'secret'], true]);
+test.each([
+  ['balancer', undefined],
+  ['gateway', { url: 'https://former/', chatUrl: undefined }],
+])('a client whose token is refused at a %s sends the sealed secret once more, and then gives up', (_, dialled) => {
+  const { code, isToken } = identityOfToken(SECRET);
+  const script = new Script({ code, isToken, ...(dialled && { dialled }) });
+  script.assigned(1).refused('bad-code').refused('bad-code');
+  const codes = requestsIn(script.look(), 'open').map((open) => open.code);
+  expect([codes, script.session.ended]).toEqual([[code, code], true]);
 });
 
-test('a client never sends the plain token secret to a gateway, even if the gateway refuses the sealed one', () => {
-  expect(codesOf(new Script({ ...TOKEN, dialled: GATEWAY }).assigned(1).refused('bad-code'))).toEqual([
-    'sealed',
-    'sealed',
-  ]);
-});
-
-test('a client that moves from a balancer to a gateway seals the secret again', () => {
-  const options: ConstructorParameters<typeof Script>[0] = { ...TOKEN };
-  const script = new Script(options).assigned(1).refused('bad-code');
-  options.dialled = GATEWAY;
-  expect(codesOf(script.assigned(2))).toEqual(['sealed', 'secret', 'sealed']);
+test("the options with which a program logs in do not contain its token's secret", () => {
+  expect(JSON.stringify(identityOfToken(SECRET))).not.toContain(SECRET);
 });

@@ -92,11 +92,10 @@ test('an unauthenticated browser can only ask to open a session, and the gateway
   expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
 });
 
-test('the gateway offers binary WebSocket messages, filters them like text messages, and closes the connection on a truncated one', () => {
+test('the gateway takes binary WebSocket messages, filters them like text messages, and closes the connection on a truncated one', () => {
   const { connection, close, requests, onConnectionChange } = assigned();
   onConnectionChange('up');
   expect(JSON.parse(String(connection.output.take().lines[0]))).toMatchObject({
-    takesBinary: true,
     version: PROTOCOL_VERSION,
   });
   const route = encodeClient({ type: 'data', assignment: 7 });
@@ -147,7 +146,7 @@ test('an unauthenticated browser gets 200 login attempts, and is disconnected af
   expect(connection.isGone).toBe(true);
 });
 
-test('after a login is refused for a bad signature, one retry is exempt from the login rate limit, unless the retry contains a sign-in code', () => {
+test('logins that are refused for a bad signature count against the login rate limit, with or without a sign-in code', () => {
   const forwarded = ['', 'guess'].map((code) => {
     const { send, receive, requests } = assigned();
     const refused = codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-proof', message: '' });
@@ -157,7 +156,7 @@ test('after a login is refused for a bad signature, one retry is exempt from the
     }
     return requests().length;
   });
-  expect(forwarded).toEqual([201, 200]);
+  expect(forwarded).toEqual([200, 200]);
 });
 
 test("guesses at sign-in codes and passkeys are rate-limited even for a known device, but that device's login with its own key is still forwarded", () => {

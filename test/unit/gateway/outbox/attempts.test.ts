@@ -9,7 +9,6 @@ import { OutboxSender } from '../../../../src/gateway/outbox/sender';
 import { createLogger } from '../../../../src/lib/log';
 import { systemTimers } from '../../../../src/lib/machine';
 import type { DueNotification, OutboxAnswer, OutboxRequest } from '../../../../src/protocol/wire/outbox';
-import { downgradeAnswer } from '../../../../src/protocol/wire/outbox-of-0.5';
 import { ALICE } from '../../chat/world';
 
 beforeEach(() => jest.useFakeTimers());
@@ -203,21 +202,6 @@ test("a receipt is asked about every five seconds, and an acknowledgement in the
     3,
     [{ type: 'acknowledge-page', ...REFERENCE, inApp: true }],
   ]);
-});
-
-test('until all servers are upgraded, a gateway polls and reports as 0.5.0 does, and tries the new poll again by itself', async () => {
-  const gateway = new Gateway();
-  await gateway.polls();
-  await gateway.replies({ type: 'error', code: 'upgrading', message: '' });
-  await pass(100);
-  expect(gateway.poll?.request.type).toBe('mails');
-  await gateway.replies(downgradeAnswer(answerWith({ due: [{ ...PAGE, channel: 'mail' }] }), 'mails'));
-  gateway.attempts[0]?.end(ACCEPTED);
-  await pass(100);
-  expect(gateway.commands).toEqual([{ type: 'mailed', id: 7, result: 'accepted', problem: '', ended: [40], time: 5 }]);
-  await gateway.replies(downgradeAnswer(answerWith({}), 'mails'));
-  await pass(10_000);
-  expect(gateway.poll?.request.type).toBe('outbox');
 });
 
 test("the rest of a service's quota goes only to the pages of trusted webhooks", async () => {

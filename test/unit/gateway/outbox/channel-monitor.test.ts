@@ -6,8 +6,6 @@ import { type MailServer, mailChannel } from '../../../../src/gateway/channels/m
 import { ChannelMonitor } from '../../../../src/gateway/outbox/channel-monitor';
 import { createLogger } from '../../../../src/lib/log';
 import { systemClock, systemTimers } from '../../../../src/lib/machine';
-import type { ChannelStatus } from '../../../../src/protocol/wire/outbox';
-import { shouldSendMail } from '../../../../src/protocol/wire/outbox-of-0.5';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
@@ -28,28 +26,26 @@ function gateway() {
   const monitor = new ChannelMonitor('mail', channel, { machine, log: createLogger('', 'error', () => {}) }, () => {});
   return {
     mail: async () => monitor.onOutcome(await channel.send(CODE, new AbortController().signal)),
-    /** Advances the clock by `minutes`. @returns the problem with which the gateway then offers to send mail, if it does */
-    async offerAfter(minutes: number, sender: ChannelStatus['sender'], problem: string) {
+    /** Advances the clock by `minutes`. @returns the problem with which the gateway then offers to send mail */
+    async problemAfter(minutes: number) {
       await jest.advanceTimersByTimeAsync(minutes * MINUTE_MS);
-      return shouldSendMail({ channel: 'mail', sender, problem }, monitor.problem) ? monitor.problem : undefined;
+      return monitor.problem;
     },
   };
 }
 
 test('after the mail server has rejected a gateway, the gateway reports the problem until a mail is accepted, even if its connection checks pass', async () => {
-  const { mail, offerAfter } = gateway();
-  expect(await offerAfter(0, 'you', '')).toBeUndefined();
+  const { mail, problemAfter } = gateway();
+  expect(await problemAfter(0)).toBe('');
   await mail();
-  expect(await offerAfter(1.5, 'you', '')).toBe(REFUSAL);
+  expect(await problemAfter(1.5)).toBe(REFUSAL);
   await mail();
-  expect(await offerAfter(0.6, 'you', REFUSAL)).toBe('');
+  expect(await problemAfter(0.6)).toBe('');
 });
 
-test('a gateway that the mail server has rejected offers to send mail again if the gateway that took over fails too, but only after two minutes', async () => {
-  const { mail, offerAfter } = gateway();
-  await offerAfter(0, 'you', '');
+test('a gateway that the mail server has rejected offers to send mail again, but only after two minutes', async () => {
+  const { mail, problemAfter } = gateway();
+  await problemAfter(0);
   await mail();
-  expect(await offerAfter(1.9, 'another', REFUSAL)).toBeUndefined();
-  expect(await offerAfter(0.2, 'another', '')).toBeUndefined();
-  expect(await offerAfter(0, 'another', REFUSAL)).toBe('');
+  expect([await problemAfter(1.9), await problemAfter(0.2)]).toEqual([REFUSAL, '']);
 });

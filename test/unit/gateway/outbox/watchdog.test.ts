@@ -1,6 +1,7 @@
 /** Tests when and how a gateway requests the watchdog (ADR 104). */
 
 import { MINUTE_MS } from '../../../../src/chat/values/limits';
+import type { ChatSession } from '../../../../src/client/session/chat-session';
 import type { AckEvent, ErrorEvent } from '../../../../src/client/session/events';
 import type { Request } from '../../../../src/gateway/channels/pager-client';
 import { WatchdogClient } from '../../../../src/gateway/channels/watchdog-client';
@@ -26,7 +27,8 @@ function gateway(outcome: AckEvent | ErrorEvent | Promise<AckEvent>, statusOf = 
   });
   const post = jest.fn(async (_: object) => outcome);
   const log = createLogger('', 'info', (line) => void lines.push(line));
-  const watchdog = new Watchdog({ ping: () => client.ping(), sender: { post }, host: 'a.example.org', machine, log });
+  const sender = { session: { post } as unknown as ChatSession };
+  const watchdog = new Watchdog({ ping: () => client.ping(), sender, host: 'a.example.org', machine, log });
   return { watchdog, post, methods, lines };
 }
 
@@ -57,12 +59,6 @@ test('while pages cannot be sent, the watchdog is not requested, and the reason 
   const { methods, lines } = gateway(refusal('not-allowed'));
   await pass(10);
   expect([methods, lines]).toEqual([[], [expect.stringContaining('it is refused')]]);
-});
-
-test('a cluster that still has a server of 0.5.0 causes no false alarm', async () => {
-  const { methods } = gateway(refusal('upgrading'));
-  await pass(0);
-  expect(methods).toEqual(['POST']);
 });
 
 test.each([404, 405])('a watchdog that answers a POST with %i gets a GET', async (status) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { nameOrId } from '../../../../src/lib/schema';
-import { PROTOCOL_VERSION, versionsUpTo } from '../../../../src/protocol/wire/frames';
+import { PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import type { Bad } from '../../../../src/protocol/wire/msgpack';
 import { corrupted, mutated, packed, prefixes, samples, unpacked } from './hostile';
 
@@ -114,7 +114,7 @@ export function describeHead(name: string, bytes: Uint8Array, decode: (bytes: Ui
     };
 
     test('refuses another protocol version before it reads any other field', () => {
-      const bad = `protocol version 1, not ${versionsUpTo(PROTOCOL_VERSION)}`;
+      const bad = `protocol version 1, not 19 to ${PROTOCOL_VERSION}`;
       expect(withField(0, 1)).toEqual({ bad });
       expect(decode(packed([1, 'who', 'knows', [1]]))).toEqual({ bad });
       expect(withField(0, 'x'.repeat(5000))).toEqual({ bad: 'no version' });

@@ -1,6 +1,6 @@
-import { VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { MAX_PAYLOAD_BYTES } from '../../../../src/protocol/wire/limits';
-import { createPeerCodec, type PeerEnvelope, PeerMessage } from '../../../../src/protocol/wire/peer';
+import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
+import { VERSION_0_6 } from '../../../support/releases';
 import { envelopes } from './arbitraries';
 import { describeCodec, describeHead } from './codec-suite';
 import { packed, unpacked } from './hostile';
@@ -28,9 +28,12 @@ describeCodec('payloads between servers', {
 });
 describeHead('payloads between servers', encodePeer(envelope({ type: 'StatusRequest' })), decodePeer);
 
-test('a message of an unknown type from another server is refused', () => {
+test.each([
+  ['an unknown', 1000],
+  ['a retired', 31],
+])('a message of %s type from another server is refused', (_, number) => {
   const fields = unpacked(encodePeer(envelope({ type: 'StatusRequest' })));
-  fields[6] = [PeerMessage.members.length];
+  fields[6] = [number];
   expect(decodePeer(packed(fields))).toEqual({ bad: 'message: unknown kind' });
 });
 
@@ -50,11 +53,9 @@ test('a ballot with a counter above 2^48 or a server ID above 65,535 is refused'
   expect(prepare(1, 65_536)).toHaveProperty('bad');
 });
 
-test("a Prepare carries its sender's incarnation number only once the protocol of 0.6.0 is enabled, because 0.5.0 cannot read it", () => {
-  const withoutIncarnation = { type: 'Prepare', ballot, from: 4 } as const;
-  const prepare = envelope({ ...withoutIncarnation, incarnation: 2 });
-  expect(decodePeer(encodePeer(prepare, VERSION_0_6))).toEqual(prepare);
-  expect(encodePeer(prepare, VERSION_0_6 - 1)).toEqual(encodePeer(envelope(withoutIncarnation), VERSION_0_6 - 1));
+test("a Prepare carries its sender's incarnation number", () => {
+  const prepare = envelope({ type: 'Prepare', ballot, from: 4, incarnation: 2 });
+  expect(decodePeer(encodePeer(prepare))).toEqual(prepare);
 });
 
 test('a range of rounds that is reversed or lacks its end is refused', () => {

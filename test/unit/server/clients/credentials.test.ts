@@ -16,6 +16,7 @@ import type { ClientRequest } from '../../../../src/protocol/wire/client';
 import { hashOfCode } from '../../../../src/protocol/wire/proof';
 import { personKey } from '../../../support/people';
 import { subscribing, VAPID } from '../../chat/subscribing';
+import { pollFor } from '../../on-call/outbox';
 import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, UNLIMITED_QUERIES } from '../harness';
 
@@ -81,12 +82,12 @@ class Ann {
   /** Acts as the push gateway. @returns the names of the endpoints for which a push notification is due */
   pushed(): readonly string[] {
     const ask = () => {
-      this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
-      return this.server.toldTo(GATEWAY, 'pushes').at(-1);
+      this.server.request(GATEWAY, pollFor('web-push'));
+      return this.server.toldTo(GATEWAY, 'outbox').at(-1);
     };
     for (const one of ask()?.notifications ?? []) this.does(GATEWAY, { type: 'add-notification', ...one });
     return (
-      ask()?.pushes.flatMap(({ endpoint, message }) => (message.length > 0 ? endpoint.split('/').slice(-1) : [])) ?? []
+      ask()?.due.flatMap(({ address, messages }) => (messages.length > 0 ? address.split('/').slice(-1) : [])) ?? []
     );
   }
 }

@@ -6,15 +6,13 @@ import { TABLES } from '../../../../src/chat/snapshot';
 import { Credentials } from '../../../../src/chat/state/credentials';
 import type { Person } from '../../../../src/chat/state/people';
 import type { ChatState } from '../../../../src/chat/state/state';
-import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { PersonKey } from '../../../../src/chat/values/ids';
 import { PAGER_SERVICE_NAMES } from '../../../../src/chat/values/pager-services';
-import type { Transfers } from '../../../../src/client/session/transfers';
-import { exportEntries } from '../../../../src/client/text/person-export';
 import type { Schema } from '../../../../src/lib/schema';
 import { encodeEntry } from '../../../../src/protocol/wire/batch';
 import { profileOf } from '../../../../src/server/clients/exports';
 import { recordsOf } from '../../../../src/server/clients/person-records';
+import { VERSION_0_5, VERSION_0_6 } from '../../../support/releases';
 import { DAVE, post } from '../../chat/on-call';
 import { setSchedule } from '../../chat/scheduled';
 import { ALICE, code } from '../../chat/world';
@@ -197,10 +195,6 @@ test('an export in small pages has the same activity and account as one in large
   expect(await partsWith({ pageBytes: 2000 })).toEqual(await partsWith({}));
 });
 
-test('during the upgrade, an export has no more than the person is told: their messages and files', async () => {
-  expect((await copyOf(new Scene({}, VERSION_0_5)))['account.txt']).toMatch(/^THIS FILE IS INCOMPLETE: .*\n$/);
-});
-
 test('an export that began during the upgrade must be started again after it, because its person was told of less than it would have', async () => {
   const scene = new Scene({}, VERSION_0_5);
   const grant = scene.grant(ANN, 'bob');
@@ -208,14 +202,4 @@ test('an export that began during the upgrade must be started again after it, be
   scene.server.propose(encodeEntry({ type: 'version', version: VERSION_0_6 }));
   await expect(scene.copy(ANN, grant)).rejects.toThrow('start it again');
   expect(await scene.copy(ANN, scene.grant(ANN, 'bob'))).not.toHaveProperty('why');
-});
-
-test('an export from a server of 0.5.0, which gives only messages and files, says that it is incomplete', async () => {
-  const transfers = { sendQuery: async () => ({ type: 'export', runs: [], hasLoss: false }) };
-  const onIncomplete = jest.fn();
-  let text = '';
-  for (const { input } of exportEntries(transfers as unknown as Transfers, 1, onIncomplete))
-    for await (const part of input) text += Buffer.from(part);
-  expect(text).toContain('INCOMPLETE');
-  expect(onIncomplete).toHaveBeenCalledWith(expect.stringContaining('export again'));
 });

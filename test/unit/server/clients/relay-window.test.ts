@@ -51,7 +51,7 @@ test('while the window is full, bulk queries wait for a confirmation, and other 
   expect(link.answered).toEqual(['ann', 'pager', 'bob']);
 });
 
-test('a gateway that has never confirmed anything, such as one of 0.5.0, is not waited for', () => {
+test('a gateway that has confirmed nothing yet is not waited for', () => {
   const link = new Link(undefined);
   for (let reader = 0; reader < 100; reader += 1) link.read(`reader ${reader}`);
   expect(link.answered).toHaveLength(100);

@@ -3,7 +3,6 @@
  * (assignment). When many clients log in at once, the server spreads the signature checks over time.
  */
 import type { ServerMessage } from '../../../../src/protocol/wire/client';
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { openRequest, salt, sessionId } from '../../../support/people';
 import { groupOf, LIMITS, ServerHarness, say } from '../harness';
 
@@ -141,18 +140,3 @@ test('the events that are sent with a login include nothing from a private room 
   const rooms = server.toldTo(7, 'page').flatMap(({ runs }) => runs.map(({ room }) => room));
   expect([server.acked(8, 2).length > 0, welcomes(server, [7]), rooms.includes('private')]).toEqual([true, 1, false]);
 });
-
-test.each([
-  [true, PROTOCOL_VERSION, ['https://chat/']],
-  [true, OLDEST_VERSION, ['https://chat/']],
-  [false, PROTOCOL_VERSION, []],
-])(
-  'a login challenge tells old clients to sign the URL only if the chat has one (bindsLogins: %s, protocol version: %d, login URLs: %j)',
-  (bindsLogins, version, loginUrls) => {
-    const server = new ServerHarness({}, undefined, undefined, undefined, version);
-    Object.assign(server.options, { loginUrls: () => loginUrls });
-    server.assign(7);
-    server.request(7, { type: 'prelogin' });
-    expect(server.toldTo(7, 'login-challenge')).toMatchObject([{ bindsLogins }]);
-  },
-);

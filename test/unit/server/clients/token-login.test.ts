@@ -36,7 +36,7 @@ describe.each([
     expect(logIn(token.signer, token.code)).toBe('alice');
   });
 
-  test('can still log in by sending its secret, as clients of version 0.5.0 do', () => {
+  test('can still log in by sending its secret, as clients of 0.6.0 do after a refusal', () => {
     expect(logIn(token.signer, secret)).toBe('alice');
   });
 

@@ -6,6 +6,7 @@ import { DAY_MS } from '../../../../src/chat/values/limits';
 import type { MemoryDisk } from '../../../../src/store/journal/memory-disk';
 import { openRequest, personKey } from '../../../support/people';
 import { VAPID } from '../../chat/subscribing';
+import { offer, pollFor, reportOf } from '../../on-call/outbox';
 import { VirtualCluster } from '../virtual';
 
 const ADMIN = 1;
@@ -37,7 +38,7 @@ class Story {
     await story.cluster.enter(1, ADMIN);
     await story.open(GATEWAY, { visit: 'reading' });
     await story.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
-    await story.does(GATEWAY, { type: 'send-mail', problem: '' });
+    await story.does(GATEWAY, offer('mail'));
     return story;
   }
 
@@ -56,11 +57,11 @@ class Story {
 
   /** Acts as the mail gateway: reports that the one pending mail was sent, with the given code in it. */
   async mail(code: string): Promise<void> {
-    const request = { type: 'mails', id: 1, after: 0, busy: new Uint8Array(), mailing: [] } as const;
-    const { mails } = await this.cluster.sendQuery(1, GATEWAY, request, 'mails');
-    const id = mails[0]?.id ?? 0;
-    await this.does(GATEWAY, { type: 'mail-code', id, hash: hashOfCode(code) });
-    await this.does(GATEWAY, { type: 'mailed', id, result: 'accepted', problem: '', ended: [] });
+    const { due } = await this.cluster.sendQuery(1, GATEWAY, pollFor('mail'), 'outbox');
+    for (const mail of due) {
+      await this.does(GATEWAY, { type: 'mail-code', id: mail.id, hash: hashOfCode(code) });
+      await this.does(GATEWAY, reportOf(mail));
+    }
   }
 
   async invite(nick = 'eve', email = ADDRESS): Promise<void> {

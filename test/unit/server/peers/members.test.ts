@@ -3,6 +3,7 @@ import { encodeEntry } from '../../../../src/protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { Members } from '../../../../src/server/peers/members';
 import type { ServerContext } from '../../../../src/server/state/context';
+import { FORMAT } from '../../../../src/store/journal/folder';
 import { ServerHarness, say } from '../harness';
 
 // No real command needs a newer protocol version, so `pin` is mocked to need one.
@@ -85,7 +86,7 @@ test("a server upgrades its data folder's format as soon as it applies a switch 
   server.options.maxVersion = PROTOCOL_VERSION;
   server.effects.length = 0;
   server.propose(encodeEntry({ type: 'version', version: PROTOCOL_VERSION }));
-  expect(server.effects).toContainEqual({ type: 'raiseFormat' });
+  expect(server.effects).toContainEqual({ type: 'raiseFormat', format: FORMAT });
 });
 
 test('a new log starts at the newest protocol version that all connected servers support', () => {
@@ -114,14 +115,15 @@ test('a server records its consent to membership changes only once, and does not
 });
 
 test.each([
-  [OLDEST_VERSION, []],
-  [NEXT_VERSION, [{ type: 'raiseFormat' }]],
+  [0, []],
+  [OLDEST_VERSION, [{ type: 'raiseFormat', format: FORMAT - 1 }]],
+  [NEXT_VERSION, [{ type: 'raiseFormat', format: FORMAT }]],
 ])(
-  "a server upgrades its data folder's format once, and only after the log has switched to a new protocol version (version %d, effects %j)",
+  'a server marks its data folder once with the format of its log, and not with the newest that it knows (version %d, effects %j)',
   (version, effects) => {
     const { members, send } = leader(version);
     for (const nowMs of [0, 1]) members.tick(nowMs);
-    expect(send.mock.calls.flat()).toEqual(effects);
+    expect(send.mock.calls.flat().filter(({ type }) => type !== 'log')).toEqual(effects);
   },
 );
 
@@ -134,7 +136,7 @@ test.each([
   (generation, times) => {
     const { members, send } = leader(OLDEST_VERSION, generation);
     for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
-    expect(send).toHaveBeenCalledTimes(times);
+    expect(send.mock.calls.filter(([{ type }]) => type === 'log')).toHaveLength(times);
   },
 );
 
@@ -143,7 +145,7 @@ test('a new server does not warn about its outdated member list while it is stil
   members.tick(0);
   for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);
   members.tick(20_010);
-  expect(send).not.toHaveBeenCalled();
+  expect(send).not.toHaveBeenCalledWith(expect.objectContaining({ type: 'log' }));
 });
 
 test('a server stops before a round that activates a protocol version that it does not support', () => {

@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../../../../src/config/schema';
 import { createLogger } from '../../../../src/lib/log';
 import { thisMachine } from '../../../../src/lib/machine';
 import { seededRandom } from '../../../../src/lib/prng';
-import { encodeToServer } from '../../../../src/protocol/wire/frames';
+import { encodeToServer, OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
 import { type RunningServer, runServer } from '../../../../src/server/process';
 import { memoryStorage } from '../../../../src/store/journal/server-storage';
@@ -118,7 +118,18 @@ test('a server logs the peers that it has not reached ten seconds after its star
   ]);
 });
 
-test('a vote from a server that assumes a different cluster size is dropped and logged', async () => {
+test.each([
+  [
+    'assumes a different cluster size',
+    PROTOCOL_VERSION,
+    /dropped a message from server 2: its configuration has 5 servers, but ours has 3: make/,
+  ],
+  [
+    'is older than the previous release',
+    OLDEST_VERSION - 1,
+    /server 2: it supports only protocol version \d+; upgrade it too/,
+  ],
+])('a vote from a server that %s is dropped and logged', async (_, version, line) => {
   const network = new MemoryNetwork();
   const publisher = await network.transport().bindPublisher('tcp://p:2');
   const logged: string[] = [];
@@ -140,16 +151,14 @@ test('a vote from a server that assumes a different cluster size is dropped and 
     const ballot = { counter: 1, server: 2 };
     const vector = new Array<number>(members).fill(1);
     const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
-    publisher.publish(codec.encodePeer({ from: 2, logId: '', requestId: 0, wallMs: 0, message }));
+    publisher.publish(codec.encodePeer({ from: 2, logId: '', requestId: version, wallMs: 0, message }));
   };
   // Publish repeatedly, because a message that is published before the server has subscribed is lost.
   await until('it is logged', () => {
     if (logged.length === 0) for (const members of [3, 5]) vote(members);
     return logged.length > 0;
   });
-  expect(logged).toEqual([
-    expect.stringMatching(/dropped a message from server 2: its configuration has 5 servers, but ours has 3: make/),
-  ]);
+  expect(logged).toEqual([expect.stringMatching(line)]);
 });
 
 test("a peer's response that claims to come from another server is dropped", async () => {

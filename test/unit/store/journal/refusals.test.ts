@@ -140,7 +140,7 @@ describe('a data folder is refused', () => {
   );
 
   test.each([
-    [OLDEST_FORMAT - 1, /too old .* upgrade through 0\.5\.0/],
+    [OLDEST_FORMAT - 1, /too old .* export them with the old version/],
     [FORMAT + 1, /install the newer version.* owner.json is damaged/],
   ])('with advice if it has the unsupported format %d', async (format, step) => {
     const folder = await folders.filled(3);

@@ -187,7 +187,7 @@ test("a typed /delete-room deletes the room's messages only after it is entered 
   expect(told).toEqual([expect.stringMatching(requested), expect.stringMatching(requested)]);
 });
 
-test('at a terminal, /cluster acknowledge sends only the disk events that it has listed, unless the servers are too old for that', async () => {
+test('at a terminal, /cluster acknowledge sends only the disk events that it has listed', async () => {
   const input = Object.assign(new PassThrough(), { isTTY: true });
   const ended = run(input);
   await settle();
@@ -200,11 +200,8 @@ test('at a terminal, /cluster acknowledge sends only the disk events that it has
     expect(post).not.toHaveBeenCalled();
     hear({ type: 'answer', what: 'health', args: {}, rows: [{ lastBackup: 0, alerts: ['Incident: one.'] }] });
     await enter();
-    hear({ type: 'error', code: 'upgrading', message: '', id: post.mock.calls[0]?.[1] });
-    await enter();
     expect(post.mock.calls.map(([command]) => command)).toEqual([
       { type: 'acknowledge-incident', shown: 'Incident: one.' },
-      { type: 'acknowledge-incidents' },
     ]);
   } finally {
     jest.restoreAllMocks();

@@ -1,10 +1,9 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { Locks } from '../../../../src/chat/features/programs/locks';
 import { confirmedAt, judge } from '../../../../src/chat/rules/identity-policy';
 import { IdentityProvider } from '../../../../src/chat/rules/identity-state';
 import { type Marks, unpackMarks } from '../../../../src/chat/state/retention';
-import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import { HOUR_MS } from '../../../../src/chat/values/limits';
 import { beganFromBackup } from '../../../../src/chat/values/log-id';
 import { restore as restoreCommand } from '../../../../src/cli/data/backup';
@@ -13,7 +12,7 @@ import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/
 import { examine } from '../../../../src/store/data-folder/examine';
 import { loadStored } from '../../../../src/store/data-folder/load';
 import type { Snapshot } from '../../../../src/store/data-folder/snapshot-file';
-import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
+import { FORMAT } from '../../../../src/store/journal/folder';
 import { createStorage, openStorage } from '../../../../src/store/journal/server-storage';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { LABEL, withBackup } from '../../../../src/tools/backup/folder';
@@ -21,6 +20,7 @@ import { restoreBackup } from '../../../../src/tools/backup/restore';
 import { RestorePoints } from '../../../../src/tools/backup/restore-points';
 import { addPasskey } from '../../../support/passkey';
 import { keyFor } from '../../../support/people';
+import { VERSION_0_5, VERSION_0_6 } from '../../../support/releases';
 import { HOOK, monitored, openAlerts, pass, report, urgencies } from '../../chat/monitor';
 import { RULES } from '../../chat/vouching';
 import { ALICE, BOB, code, id, verdicts, World } from '../../chat/world';
@@ -91,10 +91,8 @@ test('a restored data folder passes verification, and has the people and rooms b
 });
 
 test('a restored chat starts at the protocol version of its backup', async () => {
-  const world = World.withTwo();
-  const version = world.state.cluster.version + 1;
-  world.apply({ type: 'version', version });
-  expect((await restore(await backupOf(world))).chat.cluster.version).toBe(version);
+  const world = new World({}, OLDEST_VERSION);
+  expect((await restore(await backupOf(world))).chat.cluster.version).toBe(OLDEST_VERSION);
 });
 
 test('a backup keeps the previous format until the cluster has enabled the new protocol version, so that the previous release can restore it', async () => {
@@ -104,18 +102,9 @@ test('a backup keeps the previous format until the cluster has enabled the new p
     const [point] = await (await RestorePoints.open(new FolderDestination(folder))).withManifests();
     return [JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8')).format, point?.manifest.format];
   };
-  expect(await formatsOfBackup()).toEqual([OLDEST_FORMAT, OLDEST_FORMAT]);
+  expect(await formatsOfBackup()).toEqual([FORMAT - 1, FORMAT - 1]);
   world.apply({ type: 'version', version: PROTOCOL_VERSION });
   expect(await formatsOfBackup()).toEqual([FORMAT, FORMAT]);
-});
-
-test('a backup that 0.5.0 made while the cluster still ran an older protocol can be restored, unless it has no restore points', async () => {
-  const folder = await backupOf(new World({}, OLDEST_VERSION - 1));
-  const label = JSON.parse(readFileSync(path.join(folder, LABEL), 'utf8'));
-  writeFileSync(path.join(folder, LABEL), JSON.stringify({ ...label, format: OLDEST_FORMAT - 1 }));
-  expect((await restore(folder)).chat.cluster.version).toBe(OLDEST_VERSION - 1);
-  rmSync(path.join(folder, 'points'), { recursive: true });
-  await expect(restore(folder)).rejects.toThrow('upgrade through 0.5.0');
 });
 
 test('after a restore, a person whose refresh token is refused gets a grace period, not a suspension', async () => {

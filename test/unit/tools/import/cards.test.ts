@@ -5,8 +5,8 @@ import { pagingRoomsOf, trustedGroupOf } from '../../../../src/chat/rules/paging
 import { AlertCards } from '../../../../src/chat/state/alerts';
 import { Heartbeats, MAX_HEARTBEATS } from '../../../../src/chat/state/heartbeats';
 import { textOfAlert } from '../../../../src/chat/values/alerts';
-import { VERSION_0_5 } from '../../../../src/chat/values/cluster';
 import { keyFor } from '../../../support/people';
+import { VERSION_0_5 } from '../../../support/releases';
 import { runQuery } from '../../chat/queries';
 import { ALICE, code, World } from '../../chat/world';
 import { backupOf, exported } from '../backup/folders';

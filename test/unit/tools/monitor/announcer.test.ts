@@ -1,10 +1,10 @@
 import { HealthNotices } from '../../../../src/chat/features/alerts/health-notices';
-import { VERSION_0_5, VERSION_0_6 } from '../../../../src/chat/values/cluster';
 import type { ClusterConfig } from '../../../../src/config/schema';
 import { randomInt, seededRandom } from '../../../../src/lib/prng';
 import { PagingHealthCache } from '../../../../src/server/reports/paging-health';
 import { Announcer, CHECK_MS } from '../../../../src/tools/monitor/announcer';
 import type { ClusterReport } from '../../../../src/tools/monitor/checks';
+import { VERSION_0_5 } from '../../../support/releases';
 import { pagesIn, withTwoAdmins } from '../../chat/own-problems';
 import { ALICE, sweepDue, World } from '../../chat/world';
 import {
@@ -312,14 +312,6 @@ describe('paging for a problem', () => {
       watch.pagedDuring(6, WITHOUT_NODE_3);
     }
     expect(watch.urgentAt).toEqual([17]);
-  });
-
-  test('nothing is reported as urgent while a server runs 0.5.0, and a problem that has lasted pages after the upgrade', () => {
-    const watch = watching(VERSION_0_5);
-    watch.pagedDuring(90, withFree(0.5));
-    expect(watch.urgentAt).toEqual([]);
-    watch.world.apply({ type: 'version', version: VERSION_0_6 });
-    expect(watch.pagedDuring(1, withFree(0.5))).toEqual(ADMINS);
   });
 });
 

@@ -1,6 +1,6 @@
 /**
- * The commands with which a gateway of 0.5.0 reports its attempts and offers to send mail, and with which any gateway does
- * until all servers are upgraded. Each report is translated into one `Attempt`. Delete this file when 0.5.0 is no longer supported (ADR 26).
+ * The commands with which gateways report their attempts and offer to send mail in stored rounds up to format 22. Each report is
+ * translated into one `Attempt`. Programs send none of them, except `pushed` as a placeholder (api/commands.ts).
  */
 
 import { count, listOf, oneOf, optional, type ValuesOf } from '../../../lib/schema';
@@ -9,7 +9,6 @@ import { gatewayCommand, type Result } from '../../rules/feature';
 import { tellAdmins } from '../../rules/notices';
 import { isTest } from '../../rules/notification-tests';
 import type { ChatState } from '../../state/state';
-import { VERSION_0_6 } from '../../values/cluster';
 import type { SessionId } from '../../values/ids';
 import { HOUR_MS } from '../../values/limits';
 import { Problem } from '../../values/mail';
@@ -112,8 +111,8 @@ export const sendMail = gatewayCommand(
     state.table(PushSender).merge({ session });
     const service = state.table(MailService);
     service.merge({ session, problem });
-    // Once all servers are upgraded, the channel's health check tells the admins.
-    if (problem === '' || now < service.of().tellAgainAt || state.isEnabled(VERSION_0_6)) return;
+    // After format 21, the channel's health check tells the admins.
+    if (problem === '' || now < service.of().tellAgainAt || state.isPastFormat(21)) return;
     service.merge({ tellAgainAt: now + TELL_AGAIN_MS });
     tellAdmins(application, `Health notice: no mail is sent: \`${problem}\`. What to do: run synod doctor.`);
   },

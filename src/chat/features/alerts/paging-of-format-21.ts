@@ -1,9 +1,5 @@
 /**
- * How alerts paged in 0.5.0 (ADR 84). These rules apply until all servers are upgraded, and to replay the rounds from
- * before that; ADR 100 replaces them. The release after 0.6.0 can delete this file.
- *
- * A card decided once, when it began, whether to become an urgent message. Its page was held back while other alerts of
- * the same sender were paging the same people, or while the sender was over the hourly limit.
+ * How alerts page in stored rounds of format 21 (ADR 84), and how that state is converted at the switch to the present rules (ADR 100).
  */
 
 import type { Application } from '../../rules/application';
@@ -126,7 +122,7 @@ export function dueEscalations(state: ChatState, { monotonicTime }: Now): readon
   return due.sort((a, b) => a.position - b.position);
 }
 
-// ---- The switch to 0.6.0 ------------------------------------------------------------------------------------------
+// ---- The switch ---------------------------------------------------------------------------------------------------
 
 /** Hands the cards that page or are held to the controller of ADR 100, and asks the admins to confirm the members' webhooks. */
 export function switchPagingRules(application: Application): void {
