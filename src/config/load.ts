@@ -6,6 +6,7 @@ import type * as z from 'zod';
 import { PAGER_SERVICE_NAMES } from '../chat/values/pager-services';
 import { REHEARSAL } from '../chat/values/rehearsal';
 import { fileProblem } from '../lib/system-errors';
+import { decodeText, NOT_UTF8 } from '../lib/user-text';
 import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
@@ -40,7 +41,7 @@ export const REMOVED_SETTINGS: ReadonlyMap<string, string> = new Map([
  * @throws ConfigError with one line for each problem, which gives the file, the key, the value found and the allowed values
  */
 export function loadConfig(file: string): ClusterConfig {
-  const parsed = parseJson(file, readText(file));
+  const parsed = parseJson(file, readConfigText(file));
   if ('problem' in parsed) throw new ConfigError([parsed.problem]);
   return checkConfig(file, parsed.value);
 }
@@ -136,7 +137,8 @@ function balancersOf(file: string, { balancer, balancers }: ClusterFile): Cluste
   return [first, ...others];
 }
 
-function readText(file: string): string {
+/** Reads the text of a configuration file, also for commands that rewrite or copy it. @throws ConfigError */
+export function readConfigText(file: string): string {
   let bytes: Buffer;
   try {
     bytes = readFileSync(file);
@@ -146,11 +148,9 @@ function readText(file: string): string {
     throw new ConfigError([code === 'ENOENT' ? missing : fileProblem(file, 'cannot be read', cause)], { cause });
   }
   if (bytes.length > MAX_FILE_BYTES) throw new ConfigError([`${file}: larger than 1 MiB; is this a configuration?`]);
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch (cause) {
-    throw new ConfigError([`${file}: not JSON: the text is not UTF-8`], { cause });
-  }
+  const text = decodeText(bytes);
+  if (text === undefined) throw new ConfigError([`${file}: ${NOT_UTF8}`]);
+  return text;
 }
 
 function showIssue(file: string, written: unknown, issue: z.core.$ZodIssue): readonly string[] {

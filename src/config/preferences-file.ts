@@ -6,6 +6,7 @@ import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { replaceFile } from '../lib/directories';
 import { xdgFolder } from '../lib/files';
+import { decodeText, NOT_UTF8 } from '../lib/user-text';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,
@@ -93,15 +94,16 @@ function problemOf(key: string, value: unknown): string | undefined {
 type Content = { readonly content: Readonly<Record<string, unknown>> } | { readonly problem: string };
 
 function contentOf(file: string): Content {
-  let text: string;
+  let text: string | undefined;
   try {
     if (statSync(file).size > MAX_FILE_BYTES)
       return { problem: `${file}: larger than ${MAX_FILE_BYTES / 1024} KiB, too large for a preferences file` };
-    text = readFileSync(file, 'utf8');
+    text = decodeText(readFileSync(file));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     return code === 'ENOENT' ? { content: {} } : { problem: `${file}: cannot be read (${code})` };
   }
+  if (text === undefined) return { problem: `${file}: ${NOT_UTF8}` };
   const parsed = parseJson(file, text);
   if ('problem' in parsed) return parsed;
   const { value } = parsed;

@@ -3,7 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createReadStream, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { text as readText } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
+import { decodeText } from '../lib/user-text';
 import type { EditedDraft } from './on-key';
 import { MAX_DRAFT_UNITS } from './state/draft';
 import { draftInFile } from './state/editor';
@@ -12,8 +13,9 @@ import { draftInFile } from './state/editor';
 const GRACE_MS = 500;
 /** Ctrl-C sends SIGINT to both the editor and this process. This is the longest expected delay between the two signals. */
 const SAME_SIGNAL_MS = 100;
-/** The read limit for the edited file: up to three bytes per UTF-16 unit, plus one byte to detect a file that is too long. */
-const MAX_FILE_BYTES = 3 * MAX_DRAFT_UNITS + 1;
+/** The largest edited file: up to three bytes for each UTF-16 unit, and five for a byte order mark and a final CRLF. */
+const MAX_FILE_BYTES = 3 * MAX_DRAFT_UNITS + 5;
+const TOO_LONG = `the text is too long: a message has at most ${MAX_DRAFT_UNITS} characters`;
 
 export type EditedText = Pick<EditedDraft, 'text' | 'problem'>;
 
@@ -31,7 +33,7 @@ export class ExternalEditor {
 
   /**
    * Opens `text` in the external editor, waits until the editor exits, and returns the edited text. The temporary file
-   * is deleted, unless its text is too long for a message. This never rejects: errors are part of the result.
+   * is deleted, unless its text is too long or not UTF-8. This never rejects: errors are part of the result.
    */
   async edit(text: string): Promise<EditedText> {
     const command = this.env.VISUAL || this.env.EDITOR;
@@ -43,10 +45,13 @@ export class ExternalEditor {
       writeFileSync(file, text, { mode: 0o600, flag: 'wx' });
       const problem = await this.run(command, file);
       if (problem !== '') return failed(`${command}: ${problem}`);
-      const edited = draftInFile(await readText(createReadStream(file, { end: MAX_FILE_BYTES - 1 })));
-      if (edited.length <= MAX_DRAFT_UNITS) return { text: edited, problem: '' };
-      this.folder = undefined;
-      return failed(`the text is too long: a message has at most ${MAX_DRAFT_UNITS} characters; it is in ${file}`);
+      // `end` is inclusive, so this reads one byte more than the limit, which reveals a file that is too long.
+      const bytes = await buffer(createReadStream(file, { end: MAX_FILE_BYTES }));
+      if (bytes.length > MAX_FILE_BYTES) return this.refuse(file, TOO_LONG);
+      const saved = decodeText(bytes);
+      if (saved === undefined) return this.refuse(file, 'the text is not UTF-8: set your editor to save UTF-8');
+      const edited = draftInFile(saved);
+      return edited.length <= MAX_DRAFT_UNITS ? { text: edited, problem: '' } : this.refuse(file, TOO_LONG);
     } catch (error) {
       return failed((error as Error).message);
     } finally {
@@ -68,6 +73,12 @@ export class ExternalEditor {
   dispose(): void {
     this.child?.kill('SIGKILL');
     this.remove();
+  }
+
+  /** Refuses an edited text, and keeps its file, so that the user's work is not lost. */
+  private refuse(file: string, why: string): EditedText {
+    this.folder = undefined;
+    return failed(`${why}; it is in ${file}`);
   }
 
   /** Runs the editor command on a file until it exits. @returns an error message; '' on success */

@@ -243,6 +243,17 @@ testWith(
   },
 );
 
+testWith(['openssl'], "a deploy sends the operator's certificate to Caddy without its byte order mark", async () => {
+  await synod(['init', ...flags, '--certificates', 'own', '--admin', 'A'.repeat(43), '--out', at('marked')]);
+  const [certificate, key] = [at('marked/tls/cert.pem'), at('marked/tls/key.pem')];
+  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=chat -addext subjectAltName=DNS:*.example.org';
+  spawnSync('openssl', [...request.split(' '), '-out', certificate, '-keyout', key]);
+  const clean = [certificate, key].map((file) => readFileSync(file, 'utf8'));
+  for (const file of [certificate, key]) writeFileSync(file, `\ufeff${readFileSync(file, 'utf8')}`);
+  expect(deploy(`a*/tls/*.pem*) cat >> ${at('received')};; */tls/*.pem*) cat > /dev/null;;`, 'marked').status).toBe(0);
+  expect(readFileSync(at('received'), 'utf8')).toBe(clean.join(''));
+});
+
 test("deploying a local copy of one host's folder installs it on that host over SSH, not on the local machine", () => {
   const { log } = deploy('a*) exit 255;;', 'mine/a.example.org', 'a.example.org');
   expect(log).toEqual([expect.stringMatching(/^a .*boot_id/)]);

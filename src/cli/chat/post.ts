@@ -9,6 +9,7 @@ import type { FileToSend } from '../../client/session/transfers';
 import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
+import { newTextDecoder } from '../../lib/user-text';
 import { fileAt } from '../../terminal/local-files';
 import { formatUpload } from '../../ui/uploads';
 import { print, tell } from '../common/context';
@@ -109,7 +110,7 @@ async function send({ session }: UserSession, file: FileToSend): Promise<{ posit
 
 /** Reads standard input to its end, however long, so that the program writing to the pipe is not blocked or killed. */
 export async function readInput(input: AsyncIterable<Buffer>): Promise<string> {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
+  const decoder = newTextDecoder();
   let text = '';
   let isValid = true;
   const append = (part?: Buffer) => {

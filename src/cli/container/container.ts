@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { writeAtomically } from '../../config/keys/text-file';
-import { checkConfig, loadConfig } from '../../config/load';
+import { checkConfig, loadConfig, readConfigText } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import { A_URL, isWebAppUrl } from '../../config/schema';
 import { syncDirectory } from '../../lib/directories';
@@ -65,7 +65,7 @@ export async function prepareVolume(
     const advice = 'correct the variable, or follow docs/how-to/change-url.md';
     throw new ConfigError([`SYNOD_URL: found ${url}, but "url" in ${file} is ${found ?? 'not set'}; ${advice}`]);
   }
-  const written = () => JSON.parse(readFileSync(file, 'utf8'));
+  const written = () => JSON.parse(readConfigText(file));
   if (to !== undefined && to !== backup?.to) await saveConfig(file, { ...written(), backup: { ...backup, to } });
   if (proxies && gateway && proxies.join() !== gateway.proxies.join())
     await saveConfig(file, { ...written(), gateway: { ...written().gateway, proxies } });

@@ -65,7 +65,7 @@ export async function preparePod(flags: ConfigFlags & { secret: string; host: st
   await nameHost(folder, host);
   // The kubelet's own entries in a mounted Secret begin with two dots.
   for (const name of readdirSync(secret).filter((one) => !one.startsWith('..') && !othersKeys.includes(one)))
-    replaceFile(path.join(folder, name === FILE ? '' : KEYS, name), readFileSync(path.join(secret, name), 'utf8'));
+    replaceFile(path.join(folder, name === FILE ? '' : KEYS, name), readFileSync(path.join(secret, name)));
 
   const config = configOf({ config: folder });
   const server = config.servers.find(isHere) as ServerConfig;

@@ -2,7 +2,7 @@
  * Creates what a new cluster in containers needs: its configuration, its keys, and the permit to bootstrap it (ADR 75).
  */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import {
   gatewayKeyOf,
   gatewaySecretFile,
@@ -11,6 +11,7 @@ import {
 } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
 import { readRecovery, recoveryFileOf } from '../../config/keys/recovery-file';
+import { readConfigText } from '../../config/load';
 import { ConfigError, showProblem } from '../../config/problems';
 import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -52,7 +53,7 @@ export async function addKeys(config: ClusterConfig): Promise<void> {
   await makeKeys(config);
   const secretFile = gatewaySecretFile(config);
   makeGatewaySecret(secretFile);
-  const written = JSON.parse(readFileSync(config.file, 'utf8'));
+  const written = JSON.parse(readConfigText(config.file));
   const gatewayKey = gatewayKeyOf(readGatewaySecret(secretFile));
   await saveConfig(config.file, { ...written, people: { ...written.people, gatewayKey } });
 }

@@ -1,12 +1,12 @@
 /** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { FULL_BACKUP } from '../../chat/values/backup-report';
 import { originOf } from '../../chat/values/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/values/names';
 import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
-import { checkConfig } from '../../config/load';
+import { checkConfig, readConfigText } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, hostOf, isBucket, type ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -175,7 +175,7 @@ export function refuseUnrestorable(config: ClusterConfig): void {
  * @throws ConfigError
  */
 export async function forgetMemberChanges({ file }: ClusterConfig): Promise<ClusterConfig> {
-  const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(file, 'utf8'));
+  const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readConfigText(file));
   refuseUnrestorable(checkConfig(file, content));
   return saveConfig(file, content);
 }

@@ -1,8 +1,9 @@
 /** Locates the folder `tls` beside the configuration, and validates the certificate that an operator has put there. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import path from 'node:path';
+import { textOf } from '../../config/keys/text-file';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
@@ -15,6 +16,12 @@ export function tlsPath({ file }: ClusterConfig, name = ''): string {
   return path.join(path.dirname(file), 'tls', name);
 }
 
+/** Reads one of `OWN_FILES`. A missing file counts as empty. @throws ConfigError */
+export function readOwnFile(config: ClusterConfig, name: (typeof OWN_FILES)[number]): string {
+  const file = tlsPath(config, name);
+  return existsSync(file) ? textOf(file, 'put it back') : '';
+}
+
 /**
  * Checks that the operator's certificate matches its key, has not expired, and covers all `names`.
  * @throws ConfigError
@@ -22,9 +29,11 @@ export function tlsPath({ file }: ClusterConfig, name = ''): string {
 export function checkOwnCertificate(config: ClusterConfig, names: readonly string[]): void {
   const file = tlsPath(config, OWN_FILES[0]);
   const keyFile = tlsPath(config, OWN_FILES[1]);
-  const certificate = attempt(() => new X509Certificate(readFileSync(file)));
+  const chain = readOwnFile(config, OWN_FILES[0]);
+  const key = readOwnFile(config, OWN_FILES[1]);
+  const certificate = attempt(() => new X509Certificate(chain));
   if (!certificate) throw new ConfigError([`${file}: missing or invalid; put your certificate chain there, in PEM`]);
-  if (!attempt(() => certificate.checkPrivateKey(createPrivateKey(readFileSync(keyFile)))))
+  if (!attempt(() => certificate.checkPrivateKey(createPrivateKey(key))))
     throw new ConfigError([`${keyFile}: missing or wrong; put the key of ${file} there, in PEM, without a password`]);
   if (toDate(certificate.validTo).getTime() < systemClock.wallMs())
     throw new ConfigError([`${file}: the certificate has expired; replace it`]);

@@ -8,6 +8,7 @@ import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
 import { recoveryFileOf } from '../../config/keys/recovery-file';
+import { textOf } from '../../config/keys/text-file';
 import { type ClusterConfig, hostOf, isBucket, isLoopbackHost, type Processes } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { ROOT } from '../../lib/version';
@@ -42,7 +43,7 @@ export function nameHost(folder: string, host: string): Promise<void> {
 /** @returns a predicate for whether the process with a given address should run on this host */
 export function belongsHere(config: ClusterConfig): (address: string) => boolean {
   const file = path.join(path.dirname(config.file), THIS_HOST_FILE);
-  const name = existsSync(file) && readFileSync(file, 'utf8').trim().toLowerCase();
+  const name = existsSync(file) && textOf(file, "put this host's name into it").trim().toLowerCase();
   return (address) => (name === false ? isLoopbackHost(hostOf(address)) : hostOf(address) === name);
 }
 

@@ -4,7 +4,7 @@
  * the keys that all hosts share. With both, the recovery file alone is enough to rebuild the cluster.
  */
 
-import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { channelSecretFiles } from '../../config/keys/channel-secrets';
@@ -21,8 +21,8 @@ import {
   S3_SETTINGS,
   settingsInEnvironment,
 } from '../../config/keys/recovery-file';
-import { createSecretFile } from '../../config/keys/text-file';
-import { checkConfig } from '../../config/load';
+import { createSecretFile, textOf } from '../../config/keys/text-file';
+import { checkConfig, readConfigText } from '../../config/load';
 import { type ClusterConfig, isBucket } from '../../config/schema';
 import { replaceFile } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -146,7 +146,7 @@ export function warnOfOtherCredentials(recovery: Recovery | undefined): void {
  * its own, and a restore can create new ones. `$schema` is left out too, because the bucket lacks the file that it names.
  */
 export function setupOf(config: ClusterConfig): Uint8Array {
-  const { $schema, founders, generation, members, ...content } = JSON.parse(readFileSync(config.file, 'utf8'));
+  const { $schema, founders, generation, members, ...content } = JSON.parse(readConfigText(config.file));
   const shared = [BALANCER, CLIENT].map((holder) => keyFileOf(config, holder));
   const files = new Map(
     [...shared, gatewaySecretFile(config), ...channelSecretFiles(config), publicKeysFile(config)].map((file) => [
@@ -158,7 +158,7 @@ export function setupOf(config: ClusterConfig): Uint8Array {
     files.set(CLIENT_SECRET, config.signIn.oidc.clientSecretFile);
     content.signIn.oidc.clientSecretFile = `${KEYS}/${CLIENT_SECRET}`;
   }
-  const keys = [...files].flatMap(([name, file]) => (existsSync(file) ? [[name, readFileSync(file, 'utf8')]] : []));
+  const keys = [...files].flatMap(([name, file]) => (existsSync(file) ? [[name, textOf(file, 'put it back')]] : []));
   const servers = content.servers.filter(({ id }: { id: number }) => config.members?.includes(id) ?? true);
   return Buffer.from(JSON.stringify({ config: { ...content, servers, keys: KEYS }, keys: Object.fromEntries(keys) }));
 }

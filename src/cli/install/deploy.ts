@@ -27,7 +27,7 @@ import { checkKeyFiles } from '../common/security';
 import { forgetMemberChanges } from '../data/backup';
 import { type TakeOverFlags, watchForLife, withSetup } from '../data/living-chat';
 import { sitesOf } from '../hosts/caddyfile';
-import { checkOwnCertificate, OWN_FILES, tlsPath } from '../hosts/certificates';
+import { checkOwnCertificate, OWN_FILES, readOwnFile, tlsPath } from '../hosts/certificates';
 import {
   FILE,
   fillHostFolder,
@@ -400,7 +400,10 @@ async function install(config: ClusterConfig, shell: Shell): Promise<void> {
   const top = path.dirname(config.file);
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
-  if (config.certificates === 'own') shell.send(tlsPath(config), OWN_FILES, `${STAGE}/tls`);
+  if (config.certificates === 'own') {
+    // Send the decoded text instead of the files, because Caddy skips a PEM block that follows a byte order mark.
+    for (const name of OWN_FILES) shell.write(`${STAGE}/tls/${name}`, readOwnFile(config, name));
+  }
   if (localRootOf(config)) shell.send(tlsPath(config), ROOT_FILES, `${STAGE}/tls`);
   try {
     shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh ${backupFolderOf(config) ?? ''}; rm -r ${STAGE}`);

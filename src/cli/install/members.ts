@@ -5,14 +5,13 @@
  *   add new servers to the file ─▶ change the membership through the log ─▶ delete removed servers from the file
  */
 
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { table } from '../../client/text/cluster';
 import { makeKeyFor, updateAddresses } from '../../config/keys/generate';
 import { serverHolder } from '../../config/keys/holders';
 import { readPublicKeys } from '../../config/keys/public-keys';
-import { checkConfig } from '../../config/load';
+import { checkConfig, readConfigText } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import {
   type ClusterConfig,
@@ -291,7 +290,7 @@ async function movedTo(host: string, config: ClusterConfig) {
   if (!isOnOneHost(config)) return undefined;
   if (isChatName(host, config)) throw usageError(`--this-host ${host}: ${NEEDS_OWN_NAME}`);
   await requireLocalHost(host);
-  const content: unknown = JSON.parse(readFileSync(config.file, 'utf8'), (_, value) =>
+  const content: unknown = JSON.parse(readConfigText(config.file), (_, value) =>
     typeof value === 'string' && isAddress(value) && isLoopbackHost(hostOf(value))
       ? value.replace(/\/\/.*:/, `//${host}:`)
       : value,
@@ -335,7 +334,7 @@ type Agreed = Pick<MemberReport, 'generation' | 'members'>;
 
 /** Reads the configuration file as it is on disk, without applying defaults. */
 function readRawConfig({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
-  return JSON.parse(readFileSync(file, 'utf8'));
+  return JSON.parse(readConfigText(file));
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Runs shell scripts as root on a host, and copies files there. */
 
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { textOf } from '../../config/keys/text-file';
 import { type ClusterConfig, isLoopbackHost } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import { EXIT, ExitError } from '../../lib/exit';
@@ -32,7 +33,8 @@ export function rememberUsers(configFile: string, words: readonly string[]): voi
 function usersOf(configFile: string): Record<string, string> {
   const file = path.join(path.dirname(configFile), LOGINS);
   if (!existsSync(file)) return {};
-  const users = attempt(() => JSON.parse(readFileSync(file, 'utf8')));
+  const text = textOf(file, 'name each USER@HOST again');
+  const users = attempt(() => JSON.parse(text));
   if (users?.constructor === Object && Object.values(users).every((user) => typeof user === 'string')) return users;
   throw new ExitError(
     EXIT.config,
@@ -57,10 +59,11 @@ export class Shell {
   /**
    * Runs a script as root on the host, and returns its result.
    * @param source a local command that is piped into the script
+   * @param input the standard input of that command
    */
-  attempt(script: string, source = 'true') {
+  attempt(script: string, source = 'true', input = '') {
     const line = `${source} | ${this.commandFor(script)}`;
-    const { status, stdout, stderr } = spawnSync('bash', ['-o', 'pipefail', '-c', line], { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync('bash', ['-o', 'pipefail', '-c', line], { input, encoding: 'utf8' });
     return { status, output: stdout.trim(), errors: stderr.trim() };
   }
 
@@ -69,8 +72,8 @@ export class Shell {
    * @returns the script's output
    * @throws ExitError, after printing the script's errors
    */
-  run(script: string, source?: string): string {
-    const { status, output, errors } = this.attempt(script, source);
+  run(script: string, source?: string, input?: string): string {
+    const { status, output, errors } = this.attempt(script, source, input);
     if (status === 0) return output;
     process.stderr.write(`${errors}\n`);
     throw this.failure('a step failed, as shown above; correct that, and run this again');
@@ -86,6 +89,11 @@ export class Shell {
     // COPYFILE_DISABLE keeps the tar of macOS from adding files with extended attributes.
     const pack = `COPYFILE_DISABLE=1 tar -chf - -C ${[folder, ...files].map(shellWord).join(' ')}`;
     this.run(`mkdir -p ${target}; tar -xopf - -C ${target}`, pack);
+  }
+
+  /** Writes a text to a file on the host that only root can read, and creates its folder if necessary. @throws ExitError */
+  write(file: string, text: string): void {
+    this.run(`umask 077; mkdir -p ${path.dirname(file)}; cat > ${file}`, 'cat', text);
   }
 
   failure(why: string): ExitError {

@@ -10,6 +10,7 @@ import { gatewaySecretFile } from '../../config/keys/gateway-secret';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
 import { OWNER_ONLY } from '../../config/keys/text-file';
+import { readConfigText } from '../../config/load';
 import type { ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
 import type { Logger } from '../../lib/log';
@@ -25,7 +26,7 @@ export class GatewayUser {
   private readonly gid: number;
   /** Maps the name of each file that is copied for the gateway to the path of its original. */
   private readonly originals = new Map<string, string>();
-  private readonly copied = new Map<string, string>();
+  private readonly copied = new Map<string, Buffer>();
 
   /** Prepares to run the gateway as the system user `name`. @throws ExitError */
   constructor(name: string) {
@@ -61,9 +62,9 @@ export class GatewayUser {
       share(file, path.basename(file));
     share(path.join(path.dirname(config.file), THIS_HOST_FILE), THIS_HOST_FILE);
     share(standbyFileOf(config), STANDBY_COPY);
-    const content = { ...JSON.parse(readFileSync(config.file, 'utf8')), keys: '.' };
+    const content = { ...JSON.parse(readConfigText(config.file)), keys: '.' };
     if (config.signIn) content.signIn.oidc.clientSecretFile = share(config.signIn.oidc.clientSecretFile, 'oidc.secret');
-    this.write(FILE, JSON.stringify(content));
+    this.write(FILE, Buffer.from(JSON.stringify(content)));
     const copies = {
       config: path.join(this.folder, FILE),
       tlsCert: share(flags.tlsCert, 'tls.crt'),
@@ -78,7 +79,7 @@ export class GatewayUser {
   refresh(): void {
     this.dropRemovedStandby();
     // Ignore failures: the gateway then keeps the earlier copy, or reports the missing file itself.
-    for (const [name, original] of this.originals) attempt(() => this.write(name, readFileSync(original, 'utf8')));
+    for (const [name, original] of this.originals) attempt(() => this.write(name, readFileSync(original)));
   }
 
   /** Stores the standby list that the gateway has sent. It comes as a message, so that the gateway has no say in any path. */
@@ -95,20 +96,20 @@ export class GatewayUser {
     return true;
   }
 
-  private write(name: string, text: string): void {
-    if (this.copied.get(name) === text) return;
+  private write(name: string, bytes: Buffer): void {
+    if (this.copied.get(name)?.equals(bytes)) return;
     const next = path.join(this.folder, `${name}.new`);
     rmSync(next, { force: true });
     // A server may write to this folder too. Change the owner through a new file's descriptor, so that no symbolic link
     // can redirect it.
     const descriptor = openSync(next, 'wx', OWNER_ONLY);
     try {
-      writeFileSync(descriptor, text);
+      writeFileSync(descriptor, bytes);
       fchownSync(descriptor, this.uid, this.gid);
     } finally {
       closeSync(descriptor);
     }
     renameSync(next, path.join(this.folder, name));
-    this.copied.set(name, text);
+    this.copied.set(name, bytes);
   }
 }

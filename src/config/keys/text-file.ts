@@ -10,6 +10,7 @@ import { syncDirectory } from '../../lib/directories';
 import { errorCode } from '../../lib/files';
 import { shellWord } from '../../lib/format';
 import { fileProblem } from '../../lib/system-errors';
+import { decodeText, NOT_UTF8 } from '../../lib/user-text';
 import { ConfigError } from '../problems';
 
 /** The mode of a file that only its owner may read. */
@@ -18,15 +19,19 @@ export const OWNER_ONLY = 0o600;
 const STICKY = 0o1000;
 const GROUP_WRITES = 0o020;
 
-/** Reads a text file, and throws a `ConfigError` instead of a system error. `remedy` is the advice to give if the file is missing. */
+/** Reads a text file. Throws a `ConfigError` if it cannot be read or is not UTF-8. `remedy` is the advice to give if it is missing. */
 export function textOf(file: string, remedy: string): string {
+  let bytes: Buffer;
   try {
-    return readFileSync(file, 'utf8');
+    bytes = readFileSync(file);
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     const problem = code === 'ENOENT' ? `${file}: not found; ${remedy}` : fileProblem(file, 'cannot be read', cause);
     throw new ConfigError([problem], { cause });
   }
+  const text = decodeText(bytes);
+  if (text === undefined) throw new ConfigError([`${file}: ${NOT_UTF8}`]);
+  return text;
 }
 
 /**

@@ -4,6 +4,7 @@ import { readFileSync, watchFile } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { EXIT, ExitError } from '../../lib/exit';
 import { fileProblem } from '../../lib/system-errors';
+import { decodeText, NOT_UTF8 } from '../../lib/user-text';
 
 /** PEM files with the certificate and its key. */
 export interface TlsFiles {
@@ -13,8 +14,8 @@ export interface TlsFiles {
 
 /** The contents of the certificate and key files. */
 interface Pems {
-  readonly cert: Buffer;
-  readonly key: Buffer;
+  readonly cert: string;
+  readonly key: string;
 }
 
 /** How often the files are checked for a change. */
@@ -22,7 +23,8 @@ const POLL_MS = 5000;
 
 /** Reads and validates the certificate and its key. @throws ExitError that names the faulty file */
 export function readTls(files: TlsFiles): Pems {
-  const cert = readPem(files.cert, 'a certificate', (pem) => createSecureContext({ cert: pem }));
+  // The certificate is checked as a Buffer, because Node takes an empty string to mean that there is none.
+  const cert = readPem(files.cert, 'a certificate', (pem) => createSecureContext({ cert: Buffer.from(pem) }));
   const key = readPem(files.key, 'a private key without a passphrase', (pem) => createPrivateKey(pem));
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
     throw new ExitError(
@@ -32,16 +34,18 @@ export function readTls(files: TlsFiles): Pems {
   return { cert, key };
 }
 
-function readPem(file: string, what: string, check: (pem: Buffer) => unknown): Buffer {
+function readPem(file: string, what: string, check: (pem: string) => unknown): string {
+  let pem: string | undefined;
   try {
-    const pem = readFileSync(file);
-    check(pem);
-    return pem;
+    pem = decodeText(readFileSync(file));
+    if (pem !== undefined) check(pem);
   } catch (cause) {
     const { code, syscall } = cause as NodeJS.ErrnoException;
     if (syscall) throw new ExitError(EXIT.config, fileProblem(file, 'cannot be used', cause), { cause });
     throw new ExitError(EXIT.config, `${file}: cannot be used (${code}); it must be ${what}, in PEM format`, { cause });
   }
+  if (pem === undefined) throw new ExitError(EXIT.config, `${file}: ${NOT_UTF8}, in PEM format`);
+  return pem;
 }
 
 /** A certificate that is reloaded when its files change, whether they are replaced or are symlinks that get a new target. */
@@ -71,7 +75,7 @@ export class GatewayTls {
   reread(): void {
     try {
       const pems = readTls(this.files);
-      if (pems.cert.equals(this.pems.cert)) return;
+      if (pems.cert === this.pems.cert) return;
       for (const listener of this.listeners) listener(pems);
       this.pems = pems;
     } catch (error) {

@@ -1,8 +1,8 @@
 /** Reads standard input as lines, and writes to a standard output that may be slow or gone. */
-import { isUtf8 } from 'node:buffer';
 import type { Readable, Writable } from 'node:stream';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
+import { decodeText } from '../../lib/user-text';
 
 /** The maximum length of an input line. A longer line is rejected, not truncated. */
 export const MAX_LINE_BYTES = 256 * 1024;
@@ -31,13 +31,13 @@ export function readLines(input: Readable, handlers: LineHandlers): void {
     if (bytes <= MAX_LINE_BYTES) parts.push(part);
   };
   const finishLine = () => {
-    const line = Buffer.concat(parts);
+    const line = decodeText(Buffer.concat(parts));
     number += 1;
     if (bytes > MAX_LINE_BYTES) {
       const message = `a line of ${bytes} bytes was not sent, at most ${MAX_LINE_BYTES} are allowed`;
       handlers.onBadLine('line-too-long', message, number);
-    } else if (!isUtf8(line)) handlers.onBadLine('not-utf8', 'a line that is not UTF-8 was not sent', number);
-    else handlers.onLine(line.toString().replace(/\r$/, ''), number);
+    } else if (line === undefined) handlers.onBadLine('not-utf8', 'a line that is not UTF-8 was not sent', number);
+    else handlers.onLine(line.replace(/\r$/, ''), number);
     parts = [];
     bytes = 0;
   };

@@ -13,6 +13,11 @@ test('a character that is split between two chunks of the input is read whole', 
   expect(await readInput(inputOf('61c3', 'a9'))).toBe('aé');
 });
 
+test('input with a byte order mark and CRLF gives the same message as clean input', async () => {
+  const input = await readInput(Readable.from([Buffer.from('\ufeff@oncall it failed\r\nagain\r\n')]));
+  expect(urgentMessageOf(input, false, 100)).toBe(urgentMessageOf('@oncall it failed\nagain\n', false, 100));
+});
+
 test.each([
   ['Latin-1', ['e961', '61']],
   ['UTF-16', ['fffe6100']],

@@ -378,7 +378,7 @@ describe('a file that cannot be parsed', () => {
 
   test('is refused if it is not UTF-8', () => {
     writeFileSync(file, Buffer.from([0x7b, 0xff, 0x7d]));
-    expect(() => loadConfig(file)).toThrow(`${file}: not JSON: the text is not UTF-8`);
+    expect(() => loadConfig(file)).toThrow(`${file}: is not UTF-8 text; save it as UTF-8`);
   });
 
   test('is refused if it is nested too deeply', () => {

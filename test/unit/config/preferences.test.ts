@@ -23,7 +23,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-function written(text: string): void {
+function written(text: string | Buffer): void {
   file = path.join(folder, 'config.json');
   writeFileSync(file, text);
 }
@@ -41,6 +41,25 @@ test('the preferences file is where the XDG specification says', () => {
 
 test('without a file, all preferences have their defaults', () => {
   expect(readPreferences(file)).toEqual({ preferences: DEFAULT_PREFERENCES, problems: [] });
+});
+
+test('a file with a byte order mark and CRLF is read, and keeps its preferences when one is changed', () => {
+  written('\ufeff{\r\n"timestamps": "seconds"\r\n}\r\n');
+  const preferences = { ...DEFAULT_PREFERENCES, timestamps: 'seconds' };
+  expect(readPreferences(file)).toEqual({ preferences, problems: [] });
+  changed('theme', 'light');
+  expect(readPreferences(file).preferences).toEqual({ ...preferences, theme: 'light' });
+});
+
+test.each([
+  ['UTF-16', Buffer.from('\ufeff{"timestamps":"seconds"}', 'utf16le')],
+  ['Latin-1', Buffer.from('{"note":"café"}', 'latin1')],
+])('a file in %s is reported with the cause, and is not overwritten', (_, content) => {
+  written(content);
+  const problem = `${file}: is not UTF-8 text; save it as UTF-8`;
+  expect(readPreferences(file).problems).toEqual([problem]);
+  expect(changed('theme', 'light')).toEqual({ problem: `${problem}; nothing was changed` });
+  expect(readFileSync(file)).toEqual(content);
 });
 
 test('invalid and unknown preferences are reported with file and key, and the others are used', () => {

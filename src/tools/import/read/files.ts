@@ -1,10 +1,10 @@
 /** Reads the files of an import, and sorts more lines than fit in memory. */
-import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { lowest } from '../../../lib/binary-search';
 import { makeFolder } from '../../../lib/directories';
 import { errorCode } from '../../../lib/files';
+import { decodeText } from '../../../lib/user-text';
 import { inFolder } from '../../backup/folder';
 import { badInput } from '../../export/records';
 
@@ -24,12 +24,10 @@ export function reading<Result>(file: string, read: () => Result): Result {
 
 /** The lines of a file or a pipe. @throws ExitError */
 export function* linesOf(file: string, maxBytes = MAX_LINE_BYTES): Generator<string, void> {
-  const decode = (line: Buffer) => {
-    if (!isUtf8(line)) throw badInput(file, 'is not UTF-8 text; unpack or convert it first');
-    return line
-      .toString()
-      .replace(/^\ufeff/, '')
-      .replace(/\r$/, '');
+  const decode = (bytes: Buffer) => {
+    const line = decodeText(bytes);
+    if (line === undefined) throw badInput(file, 'is not UTF-8 text; unpack or convert it first');
+    return line.replace(/\r$/, '');
   };
   const descriptor = reading(file, () => openSync(file, 'r'));
   try {

@@ -1,6 +1,6 @@
 /** Parses a JSON array one element at a time, which needs little memory and lets an error name its record. Pure. */
-import { isUtf8 } from 'node:buffer';
 import type * as z from 'zod';
+import { decodeText, NOT_UTF8 } from '../../../lib/user-text';
 import { badInput, parse } from '../../export/records';
 
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\,[]{}');
@@ -16,8 +16,11 @@ export function* parseList<Item>(
   file: string,
   isWanted = (_: string) => true,
 ): Iterable<Item> {
-  const text = (from: number, to?: number) => json.toString('utf8', from, to).trim();
-  const isText = isUtf8(json);
+  const text = (from: number, to?: number, where = file) => {
+    const decoded = decodeText(json.subarray(from, to));
+    if (decoded === undefined) throw badInput(where, NOT_UTF8);
+    return decoded.trim();
+  };
   let at = json.indexOf('[');
   if (at < 0 && text(0) === 'null') return;
   if (at < 0 || text(0, at) !== '') throw badInput(file, 'is not a JSON list of records; export it again');
@@ -26,8 +29,7 @@ export function* parseList<Item>(
     const where = `${file}: record ${number}`;
     at = endOfElement(json, start);
     if (at < 0) throw badInput(where, 'is cut off, or lacks a quote or a bracket; export it again');
-    if (!isText && !isUtf8(json.subarray(start, at))) throw badInput(where, 'is not UTF-8 text; convert the file');
-    const element = text(start, at);
+    const element = text(start, at, where);
     const isEmptyList = number === 1 && element === '' && json[at] === CLOSE_LIST;
     if (!isEmptyList && isWanted(element)) yield parse(item, element, where);
   }

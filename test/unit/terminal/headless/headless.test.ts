@@ -107,6 +107,13 @@ describe('invalid input', () => {
     expect(said(model)).toEqual(['lobby: one', 'lobby: three']);
   });
 
+  test('JSON input with a byte order mark and CRLF is posted like clean input', async () => {
+    const input = `\ufeff${JSON.stringify({ type: 'post', room: 'lobby', text: 'one' })}\r\n`;
+    const model = new ModelTransport();
+    const { status } = await run(input, { format: jsonFormat }, model);
+    expect([status, said(model)]).toEqual([0, ['lobby: one']]);
+  });
+
   test('a line that is not UTF-8 is reported, with exit status 65', async () => {
     const { status, complaints } = await run(Buffer.from([0x61, 0x0a, 0xff, 0x0a]));
     expect(status).toBe(65);

@@ -56,6 +56,7 @@ test.each([
   ['[{}, {"text": "a', 'record 2: is cut off'],
   ['[{}, {}, {text}]', 'record 3: not valid JSON'],
   [Buffer.from('[{}, {"text": "café"}]', 'latin1'), 'record 2: is not UTF-8'],
+  [Buffer.from('\ufeff[{}]', 'utf16le'), 'is not UTF-8'],
   ['[{},]', 'record 2: not valid JSON'],
   ['[{}, 7]', 'record 2: Invalid input'],
   ['{"messages": []}', 'is not a JSON list'],
