@@ -15,7 +15,7 @@ const RETRY_MS = 10;
 /**
  * The interval at which a client sends an extra post, even if it already has the maximum number of posts in flight. Posts that were sent to
  * a dead leader stay in flight until they time out, and block new posts. Without the extra posts, the benchmark would measure that timeout
- * instead of the failover (findings/etcd-forwarded-write.sh).
+ * instead of the failover. In etcd, such a post waits for 7 s, even though the same server already confirms newer ones.
  */
 const PROBE_EVERY_MS = 50;
 const GIVE_UP_MS = 60_000;

@@ -78,7 +78,7 @@ export function testsUsing(files: readonly string[], checkout: Checkout, alsoUse
 
 const AFFECTS_ALL = /^(package.*\.json|(test\/)?tsconfig\.json|test\/support\/(jest\/|seeds\.ts))/;
 /** A test that starts the program may use any file except these. Imports add the parts of src/terminal that run without a window. */
-const NOT_IN_PROGRAM = /^(test|bench|docs|findings|\.ci|src\/web|src\/terminal)\/|^scripts\/.*\.ts$|\.md$/;
+const NOT_IN_PROGRAM = /^(test|bench|docs|\.ci|src\/web|src\/terminal)\/|^scripts\/.*\.ts$|\.md$/;
 /** Two parts of the program run only for a test that opens them. The pattern finds the tests and helpers that may do so. */
 const OPENED_BY = [
   { part: 'src/web/', opener: /playwright-core|dist\/web|webPort|web-port/ },

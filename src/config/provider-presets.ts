@@ -45,6 +45,7 @@ export const PRESETS: Readonly<Record<string, Preset>> = {
   gitlab: { address: /\/oauth\/discovery\/keys$/ },
   gitea: {
     address: /\/login\/oauth\/authorize$/,
+    // Gitea answers a bad code or refresh token with `unauthorized_client`, as it does a wrong client secret.
     badGrant: /^(token was already used|unable to parse refresh token|client is not authorized)$/,
   },
   entra: { address: /\/v2\.0$/, offline: {}, verifiedClaim: 'xms_edov', disabled: /^AADSTS50057\b/ },

@@ -50,7 +50,10 @@ export const A_URL = { error: 'an address like https://chat.example.org, or http
 const A_HOST_NAME = { error: 'a host name in lower case, like old.example.org' };
 const A_FOLDER = { error: 'a folder, relative to this file or absolute' };
 
-/** Whether a text has the form of an address to which others can connect. */
+/**
+ * Whether a text has the form of an address to which others can connect. ZeroMQ does not check the port: it reads 70000 as 4464,
+ * and `7000abc` as 7000.
+ */
 export function isAddress(text: string): boolean {
   return Number(ADDRESS.exec(text)?.[1]) <= MAX_PORT && !ALL_INTERFACES.test(text) && !hasMistypedIp(text);
 }

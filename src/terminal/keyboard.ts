@@ -27,7 +27,7 @@ const MAX_PASTE = 1024 * 1024;
 const PASTE_START = '\u001b[200~';
 const PASTE_END = '\u001b[201~';
 /**
- * Detects a paste in terminals without bracketed paste (findings/screen-and-dvtm.sh), where each line would otherwise be posted.
+ * Detects a paste in terminals without bracketed paste, such as dvtm, where each line would otherwise be posted.
  * Five lines in one read cannot be typed, so they start a paste, which ends after `PAUSE_MS` without input.
  */
 const FIVE_LINES = /^\r*(?:[^\r]+\r+){5}/;

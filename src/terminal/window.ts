@@ -442,8 +442,8 @@ function formatUnconfirmed(messages: number, savedIn: string): string {
 
 /**
  * Adapts the user's preferences to the terminal; `/set` can override the result. NO_COLOR turns colours off
- * (no-color.org). In GNU screen the mouse is turned off, because with it screen holds back Esc until the next key
- * (findings/screen-holds-escape.sh).
+ * (no-color.org). In GNU screen the mouse is turned off, because with it screen holds back Esc until the next key,
+ * and the two together read as Alt and that key.
  */
 function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Preferences {
   const { NO_COLOR, STY, TMUX, TERM = '' } = process.env;

@@ -68,7 +68,6 @@ export function serverOf(sessions: ReadonlyMap<SessionId, Session>, id: SessionI
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
-  // Keep the spread last, or V8 creates a separate hidden class for each session (findings/node-spread-classes.sh).
   return { server: 0, assignment: '', online: false, lastSeq: 0, messages: 0, outcomes: new OutcomeList(), ...opened };
 }
 

@@ -107,7 +107,6 @@ export function lastPositionOf({ position, texts }: Pick<EventRun, 'position' | 
 
 /** Wraps a single event in the batched form, `EventRun`. */
 export function runOf({ text, ...event }: ChatEvent): EventRun {
-  // A spread would be slower (findings/node-spread-classes.sh).
   return Object.assign(event, { texts: Texts.of([text]) });
 }
 

@@ -78,7 +78,6 @@ export class Client {
     const endpoint = endpoints.join(' or ');
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
-    // Keep the spread after the other fields, or V8 allocates a hidden class per session (findings/node-spread-classes.sh).
     this.session = new ClientSession({
       endpoint,
       ...options,

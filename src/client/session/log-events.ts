@@ -76,7 +76,6 @@ function convert(event: WireEvent): MessageEvent | RoomEvent | undefined {
     return { ...message, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }
   if (kind === 'deleted') return { ...message, ...more, deleted: true };
-  // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
   if (ALL_MESSAGE_KINDS.has(kind)) return Object.assign(message, more, marksOf(kind));
   const roomEvent = {
     type: 'room-event',

@@ -27,7 +27,6 @@ export type Connect = (credentials: Credentials, options: SessionHooks) => Clien
 export function connectOver(connection: ClusterConnection): Connect {
   return ({ nick, key, anonymous, code = '', isToken }, hooks) => {
     const identity = { signer: signerOfKey(key), code, isToken, nick, anonymous, named: nick !== '' && !anonymous };
-    // Keep the spreads last. Otherwise V8 creates a hidden class for each client's options, which wastes memory.
     return new Client({
       device: 'IRC',
       history: 0,

@@ -112,6 +112,7 @@ async function receiveOne(socket: Source): Promise<Frames | undefined> {
   try {
     return await socket.receive();
   } catch (error) {
+    // After 512 messages in a row, zeromq.js postpones a receive, and fails it with ENOTSOCK if the socket is closed meanwhile.
     if (socket.closed || wouldBlock(error)) return undefined;
     throw error;
   }

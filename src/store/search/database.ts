@@ -29,7 +29,10 @@ import {
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;
-/** Older versions of SQLite keep erased words in the file, despite `secure-delete` (findings/sqlite-secure-delete.sh). */
+/**
+ * Older versions of SQLite keep erased words in the file despite `secure-delete`, as the keys of FTS5's pages and in the unused
+ * space that a moved row leaves. `node:sqlite` of Node 26 has such a version, so the index uses a WebAssembly build.
+ */
 const MIN_SQLITE = '3.55.0';
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */

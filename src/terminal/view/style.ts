@@ -136,6 +136,7 @@ type Palette = Readonly<Record<CardColor | 'purple' | 'code', string> & { nicks:
  * as plain text.
  */
 function palette(hues: readonly number[], nicks: readonly number[]): Palette {
+  // The palette has no true colours, because GNU screen and dvtm show those as bold and blinking text.
   const sgr = (colour: number) => `\u001b[${colour < 8 ? 30 + colour : colour < 16 ? 82 + colour : `38;5;${colour}`}m`;
   const [red = '', yellow = '', green = '', blue = '', purple = '', code = '', gray = ''] = hues.map(sgr);
   return { red, yellow, green, blue, purple, code, gray, nicks: nicks.map(sgr) };

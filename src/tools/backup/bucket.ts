@@ -155,6 +155,7 @@ export class Bucket implements Destination {
     // Amazon requires a checksum in a bucket with object lock, and Content-MD5 is the one that all servers accept.
     const ContentMD5 = createHash('md5').update(Body).digest('base64');
     const request = { ...this.addressOf(this.keyOf(name)), Body, ContentMD5 };
+    // The write is unconditional, because Garage and `rclone serve s3` ignore `If-None-Match`.
     await this.trying(() => this.client.send(new PutObjectCommand(request)));
   }
 

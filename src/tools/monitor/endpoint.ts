@@ -94,6 +94,7 @@ function line(status: number, text: string, headers: OutgoingHttpHeaders = {}): 
 /** Processor time, memory, open files, garbage collections, and how long the event loop was held up. */
 function nodeMetrics(): Registry {
   const register = new Registry<OpenMetricsContentType>();
+  // Serve only this format: after one scrape in OpenMetrics, prom-client omits `_total` from its counters in the older format too.
   register.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
   collectDefaultMetrics({ register });
   for (const name of MISNAMED) register.removeSingleMetric(name);

@@ -64,7 +64,7 @@ async function loadOrCreateKeyPair(replace: boolean): Promise<CryptoKeyPair> {
   return pair;
 }
 
-/** WebKitGTK fails to generate about one key in a hundred (findings/webkitgtk-keys-and-pictures.sh), so this tries again. */
+/** WebKitGTK fails to generate about one key in a hundred, so this tries again. */
 function generateKeyPair(retries = 7): Promise<CryptoKeyPair> {
   const generating = crypto.subtle.generateKey('Ed25519', false, ['sign']);
   return retries > 0 ? generating.catch(() => generateKeyPair(retries - 1)) : generating;

@@ -130,10 +130,7 @@ export function memberRow(state: ChatState, key: PersonKey, moderator: boolean):
   return Object.assign(commonFields(state, key), { moderator, guest: state.isGuest(key) || undefined });
 }
 
-/**
- * Returns the fields that all lists of people share. Callers add more with `Object.assign`, because a spread makes long
- * member lists slow (findings/node-spread-classes.sh).
- */
+/** Returns the fields that all lists of people share. */
 function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
   return {

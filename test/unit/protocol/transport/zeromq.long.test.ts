@@ -410,8 +410,7 @@ describe('the ZeroMQ transport', () => {
   });
 
   it('flushes its queued messages on close, if it is given enough time', async () => {
-    // Heartbeats are disabled, because one that reaches the closing socket would reset the connection and lose the queued messages
-    // (see findings/zeromq-linger.sh).
+    // Heartbeats are disabled, because one that reaches the closing socket would reset the connection and lose the queued messages.
     const withoutHeartbeats = { zmtpHeartbeatMs: 0 };
     const { heard } = await recordingRouter(create({ ...withoutHeartbeats, receiveHighWaterMark: 10 }));
     const leaving = create(withoutHeartbeats);
