@@ -337,7 +337,6 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   '@simplewebauthn/server': ['lib/webauthn.ts'],
   '@simplewebauthn/server/helpers': ['lib/webauthn.ts'],
   porter2: ['chat/values/word-forms.ts'],
-  'temporal-polyfill': ['lib/time-zones.ts'],
   msgpackr: ['protocol/wire/'],
   'fs-native-extensions': ['store/journal/'],
   'client-zip': ['cli/maintain/people.ts', 'web/dialogs/export.tsx'],
