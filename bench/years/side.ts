@@ -7,7 +7,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChatSession } from '../../src/client/session/chat-session';
 import type { ClientEvent, ErrorEvent } from '../../src/client/session/events';
 import type { Query } from '../../src/client/session/queries';
-import { deferred } from '../../src/lib/deferred';
 import { endWith, progress } from '../../test/support/harness/command';
 import { figure, quantile } from '../../test/support/harness/figures';
 import { modulesOf } from '../against/modules';
@@ -92,7 +91,7 @@ async function measure(): Promise<void> {
   report('size of the index: MB', sizeMbOf(indexFolderOf(cluster)));
   await measureStart();
 
-  const erased = deferred<boolean>();
+  const erased = Promise.withResolvers<boolean>();
   const reader = await connect(nickOf(0), (event) => {
     if (event.type === 'erased') erased.resolve(event.erased === event.servers);
   });

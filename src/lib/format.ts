@@ -23,7 +23,7 @@ export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** Two hexadecimal digits for each byte. */
+/** Two hexadecimal digits for each byte. Like `Uint8Array.prototype.toHex`, which older browsers lack. */
 export function hexOf(bytes: Uint8Array): string {
   return bytes.reduce((digits, byte) => digits + byte.toString(16).padStart(2, '0'), '');
 }

@@ -3,7 +3,6 @@
  * argument, so that the simulator can run the same code on a virtual one, where a seed decides everything.
  */
 import { randomBytes } from '#crypto';
-import { deferred } from './deferred';
 import { type Random, seededRandom } from './prng';
 
 export interface Clock {
@@ -112,7 +111,7 @@ export async function settledWithin(
   promise: Promise<unknown>,
   { timers }: Pick<Machine, 'timers'> = thisMachine,
 ): Promise<void> {
-  const timeout = deferred();
+  const timeout = Promise.withResolvers<void>();
   const cancel = timers.after(timeoutMs, timeout.resolve);
   await Promise.race([promise, timeout.promise]);
   cancel();

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Entry } from '../chat/api/commands';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
-import { deferred } from '../lib/deferred';
 import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
 import { balancerName } from '../lib/format';
@@ -110,7 +109,7 @@ export async function runServer(options: RunServerOptions): Promise<RunningServe
 }
 
 class ServerProcess implements RunningServer {
-  private readonly failure = deferred<ExitError>();
+  private readonly failure = Promise.withResolvers<ExitError>();
   readonly failed = this.failure.promise;
   /** The sockets to each peer. */
   private readonly requesters = new Map<number, Requester>();

@@ -18,7 +18,6 @@ import type { Transfers } from '../client/session/transfers';
 import { withEmoji } from '../client/text/emoji';
 import { sanitizeLine } from '../client/text/sanitize';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
-import { deferred } from '../lib/deferred';
 import { EXIT } from '../lib/exit';
 import { writeError } from '../lib/log';
 import { passToSession, type SessionOfView } from '../ui/effects';
@@ -136,7 +135,7 @@ class ChatWindow {
   private restored = false;
   /** The exit status (128 + signal number), once a signal has started the shutdown. */
   private signalStatus: number | undefined;
-  private readonly exitStatus = deferred<number>();
+  private readonly exitStatus = Promise.withResolvers<number>();
 
   constructor(private readonly parts: WindowParts) {
     this.keyboard = new Keyboard(process.stdin, {

@@ -10,7 +10,6 @@ import { lendIdentity } from '../../config/keys/identity';
 import { joinedKeyFile, readJoinedKey, webAppAddress } from '../../config/keys/invitation-link';
 import type { KeyFile } from '../../config/keys/key-file';
 import { isWebAppUrl } from '../../config/schema';
-import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin } from '../../lib/machine';
 import type { Frames } from '../../protocol/transport/transport';
@@ -91,7 +90,7 @@ interface Claim {
 
 async function claimAt(url: string, key: KeyFile): Promise<Claim> {
   const { transport } = connectionTo(targetOf({}, key));
-  const claim = deferred<Claim>();
+  const claim = Promise.withResolvers<Claim>();
   const dealer = transport.connectDealer(
     url,
     () => {},
@@ -116,7 +115,7 @@ async function confirmedEndpoints(target: Target): Promise<readonly string[]> {
   const { endpoints, addresses } = target;
   const { transport } = connectionTo(target);
   const proven = new Set<string>();
-  const isDone = deferred();
+  const isDone = Promise.withResolvers<void>();
   const own = () => endpoints.filter((endpoint) => addresses.isReported(endpoint));
   for (const endpoint of endpoints) {
     const onFrames = ([route]: Frames) => {

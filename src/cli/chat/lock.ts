@@ -7,7 +7,6 @@ import { bareRoom } from '../../client/commands/actions';
 import type { ErrorEvent } from '../../client/session/events';
 import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { groupOf } from '../../lib/processes';
@@ -65,7 +64,7 @@ class LockedRun {
   private readonly lease: Lease;
   private readonly leaseMs: number;
   /** Resolves when the servers report that somebody else holds the lock and this request is queued. */
-  private readonly waiting = deferred();
+  private readonly waiting = Promise.withResolvers<void>();
   private child: ChildProcess | undefined;
   private lost: ErrorEvent | undefined;
   /** The last termination signal that this process has received. */

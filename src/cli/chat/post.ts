@@ -6,7 +6,6 @@ import { isLongerThan, utf8Length } from '../../chat/values/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { AckEvent, UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
-import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import { newTextDecoder } from '../../lib/user-text';
@@ -87,7 +86,7 @@ async function send({ session }: UserSession, file: FileToSend): Promise<{ posit
   const show = (text: string) => process.stderr.isTTY && writeError(`\r\u001b[K${text}`);
   const onSignal = () => stop.abort();
   let id = '';
-  const stalled = deferred();
+  const stalled = Promise.withResolvers<void>();
   const why = `${file.name}: not confirmed, as the upload made no progress for ${STALLED_S} s; see synod status, and try again`;
   const timeoutTimer = setTimeout(stalled.resolve, 1000 * STALLED_S);
   const onStep = (step: UploadEvent) => {

@@ -9,7 +9,6 @@ import type { WhichRoom } from '../../chat/values/room-address';
 import { formatUrgency, isOpen, type Urgency } from '../../chat/values/urgency';
 import { answerLines } from '../../client/text/events';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, systemClock } from '../../lib/machine';
 import { tell } from '../common/context';
@@ -34,7 +33,7 @@ export async function followUrgent(
   position: number,
   waits: boolean,
 ): Promise<UrgentOutcome> {
-  let changed = deferred();
+  let changed = Promise.withResolvers<void>();
   user.listen((event) => {
     if (event.type === 'ended' || (event.type === 'room-event' && /^(urgency|delete)$/.test(event.event)))
       changed.resolve();
@@ -66,7 +65,7 @@ export async function followUrgent(
     if (state !== told) tell(state);
     told = state;
     await settledWithin(RECHECK_MS, changed.promise);
-    changed = deferred();
+    changed = Promise.withResolvers<void>();
     // Fetch without a timeout, because the escalation continues after an outage of the cluster.
     message = await fetch(roomId);
   }

@@ -8,7 +8,6 @@ import { constants } from 'node:os';
 import path from 'node:path';
 import type { ProcessLimits } from '../../config/limits';
 import { attempt } from '../../lib/attempt';
-import { deferred } from '../../lib/deferred';
 import { ENDING_SIGNALS, EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
@@ -40,7 +39,7 @@ export interface Running {
  */
 export async function untilSignal(starting: Running | Promise<Running>, limits: ProcessLimits): Promise<number> {
   let reload: Running['reload'];
-  const signal = deferred<EndingSignal>();
+  const signal = Promise.withResolvers<EndingSignal>();
   const onSignal = (name: EndingSignal) => {
     wasSignalled = true;
     stopListening();
@@ -52,7 +51,7 @@ export async function untilSignal(starting: Running | Promise<Running>, limits: 
     const running = await Promise.race([starting, signal.promise]);
     if (typeof running === 'string') return signalStatus(running);
     reload = running.reload;
-    const tooMuchMemory = deferred<ExitError>();
+    const tooMuchMemory = Promise.withResolvers<ExitError>();
     memoryTimer = watchMemory(limits, tooMuchMemory.resolve, running.clients);
     const ending = await Promise.race([signal.promise, running.failed, tooMuchMemory.promise]);
     if (typeof ending !== 'string') throw ending;

@@ -11,7 +11,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
 import { backoff } from '../../lib/backoff';
-import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { announce, setLogFormat } from '../../lib/log';
 import { ROOT } from '../../lib/version';
@@ -95,7 +94,7 @@ export async function watchOver(children: Pick<Supervised, 'start' | 'stop' | 'r
 
 /** A child that is started again when it crashes. */
 export class Supervised {
-  private readonly end = deferred<number>();
+  private readonly end = Promise.withResolvers<number>();
   /** Resolves with the child's last exit status, once it is no longer restarted. */
   readonly ended = this.end.promise;
   private readonly pause = new RestartPause();

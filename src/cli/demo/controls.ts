@@ -1,7 +1,6 @@
 /** Connects the demo to its chat window: keys stop and start processes, and the cluster pane shows hints and counts of lost messages. */
 
 import type { OutageEvent } from '../../client/session/events';
-import { deferred } from '../../lib/deferred';
 import type { DemoPanel, WindowState } from '../../terminal/state/state';
 import { unconfirmedIn } from '../../terminal/view/status';
 import type { Demo } from '../../terminal/window';
@@ -16,7 +15,7 @@ export class DemoControls implements Demo {
   readonly outages: OutageEvent[] = [];
   private readonly tally = new Tally();
   /** Resolves with the user's nick once they are in a room. */
-  private readonly joined = deferred<string>();
+  private readonly joined = Promise.withResolvers<string>();
   /** The error that has stopped the bots; '' while they are running. */
   private problem = '';
   /**

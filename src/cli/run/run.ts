@@ -12,7 +12,6 @@ import { checkPagerSecrets } from '../../config/keys/channel-secrets';
 import { closeToOwnGroup } from '../../config/keys/text-file';
 import type { BackupConfig, ClusterConfig } from '../../config/schema';
 import { attempt } from '../../lib/attempt';
-import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { logOf } from '../../lib/log';
 import { systemTimers } from '../../lib/machine';
@@ -77,7 +76,7 @@ export function commandOf(command: string, options: object): readonly string[] {
 }
 
 class Host {
-  private readonly end = deferred<number>();
+  private readonly end = Promise.withResolvers<number>();
   readonly ended = this.end.promise;
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;

@@ -5,7 +5,6 @@
  */
 
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/api/commands';
-import { deferred } from '../../lib/deferred';
 import { type Machine, settledWithin, Timer } from '../../lib/machine';
 import type { AckEvent, ErrorEvent } from '../session/events';
 import { withRoomId } from '../session/posts';
@@ -46,7 +45,7 @@ export class Consumer {
   private uncommitted: ChatEvent[] = [];
   private isOvertaken = false;
   private isStopped = false;
-  private wake = deferred();
+  private wake = Promise.withResolvers<void>();
 
   constructor(
     private readonly name: string,
@@ -145,7 +144,7 @@ export class Consumer {
         this.queue.shift();
         continue;
       }
-      this.wake = deferred();
+      this.wake = Promise.withResolvers<void>();
       await settledWithin(POLL_MS, this.wake.promise, this.source.machine);
       const position = await this.storedPosition();
       polls = position > this.position ? 0 : polls + 1;

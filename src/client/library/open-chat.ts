@@ -9,7 +9,6 @@ import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
 import { knownAddressesOf } from '../../config/keys/known-addresses';
 import type { Limits } from '../../config/limits';
-import { deferred } from '../../lib/deferred';
 import { type Cancel, freshRandom, settledWithin, thisMachine } from '../../lib/machine';
 import { ChatSession, type SessionHooks } from '../session/chat-session';
 import { Client, type ConnectOptions } from '../session/client';
@@ -70,7 +69,7 @@ export async function openChat(options: OpenOptions): Promise<Chat> {
 
 class OpenChat implements Chat {
   /** Resolves when the session is open, or with the error that prevents it. */
-  readonly opened = deferred<SynodError | undefined>();
+  readonly opened = Promise.withResolvers<SynodError | undefined>();
   private readonly ended: Promise<void>;
   private readonly session: ChatSession;
   private state: 'opening' | 'open' | 'over' = 'opening';
@@ -83,7 +82,7 @@ class OpenChat implements Chat {
   private pendingRequests = 0;
   /** How many loops iterate over the chat. */
   private loops = 0;
-  private nextEvent = deferred();
+  private nextEvent = Promise.withResolvers<void>();
   private readonly cancelTimeout: Cancel;
 
   constructor(
@@ -325,7 +324,7 @@ class OpenChat implements Chat {
 
   private enqueue(event: ChatEvent): void {
     this.nextEvent.resolve();
-    this.nextEvent = deferred();
+    this.nextEvent = Promise.withResolvers<void>();
     this.unread.add(event);
     // The queue can overflow despite backpressure, which is off while a request is pending or no loop reads the chat.
     if (this.unread.fill <= 1) return;

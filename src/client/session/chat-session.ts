@@ -6,7 +6,6 @@ import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings
 import type { Attachment } from '../../chat/values/attachments';
 import type { WhichRoom } from '../../chat/values/room-address';
 import type { Urgency } from '../../chat/values/urgency';
-import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';
 import {
   type AckEvent,
@@ -28,8 +27,8 @@ export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'code' | '
 type OnOwnMessage = (message: MessageEvent, ack: AckEvent) => void;
 
 export class ChatSession {
-  private readonly opening = deferred<WelcomeEvent | ErrorEvent>();
-  private readonly ending = deferred<ErrorEvent>();
+  private readonly opening = Promise.withResolvers<WelcomeEvent | ErrorEvent>();
+  private readonly ending = Promise.withResolvers<ErrorEvent>();
   /** Resolves when the session is open, or with the error that prevents it from opening. */
   readonly opened = this.opening.promise;
   /** Resolves with the reason when the session has ended. */

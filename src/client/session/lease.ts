@@ -3,7 +3,6 @@
  * leader expires the lease. It therefore measures the lease from when it first sent a renewal, which is before the leader
  * received it, and uses only two thirds of the duration.
  */
-import { deferred } from '../../lib/deferred';
 import { type Cancel, type Machine, settledWithin } from '../../lib/machine';
 import type { ChatSession } from './chat-session';
 import { type ClientEvent, type ErrorEvent, isOtherLog } from './events';
@@ -35,7 +34,7 @@ export interface LeaseOptions {
 }
 
 export class Lease {
-  private readonly outcome = deferred<number | ErrorEvent>();
+  private readonly outcome = Promise.withResolvers<number | ErrorEvent>();
   /** Resolves with the fencing token once the lock is held, or with the error that prevents it. */
   readonly granted = this.outcome.promise;
   private state: 'requesting' | 'held' | 'over' = 'requesting';
@@ -46,7 +45,7 @@ export class Lease {
   /** Whether an event about the lock has arrived since the lock was last queried. */
   private hasUpdate = false;
   private holderFence = 0;
-  private wakeUp = deferred();
+  private wakeUp = Promise.withResolvers<void>();
   private cancelStop: Cancel = () => {};
 
   constructor(
@@ -185,7 +184,7 @@ export class Lease {
   /** Waits until the next renewal is due or a lock event arrives. @returns whether the renewal is due */
   private async untilDue(): Promise<boolean> {
     if (!this.hasUpdate && !this.isOver) {
-      this.wakeUp = deferred();
+      this.wakeUp = Promise.withResolvers<void>();
       await settledWithin(Math.max(0, this.leftUntilRenewalMs), this.wakeUp.promise, this.machine);
     }
     const isDue = !this.hasUpdate || this.leftUntilRenewalMs <= 0;

@@ -3,7 +3,6 @@
  * position, so `Last-Event-ID` resumes at any gateway. Each stream has its own session, which reads no faster than its client.
  */
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
-import { deferred } from '../../lib/deferred';
 import type { Cancel } from '../../lib/machine';
 import { TokenBucket } from '../../lib/rate';
 import { SchemaError } from '../../lib/schema';
@@ -73,7 +72,7 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
   const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;
   const end = (message: string, code = 'unavailable') => request.abort({ code, message });
   let stopComments: Cancel | undefined;
-  let drained = deferred();
+  let drained = Promise.withResolvers<void>();
   let stuck = 0;
   const comment = () => {
     stuck = isFull() ? stuck + 1 : 0;
@@ -104,7 +103,7 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
   };
   outgoing.on('drain', () => {
     drained.resolve();
-    drained = deferred();
+    drained = Promise.withResolvers<void>();
   });
   const session = caller.openSession({ after, onEvent, ready: () => (isFull() ? drained.promise : undefined) });
   try {

@@ -19,7 +19,6 @@ import { Client } from '../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { setBounded } from '../../lib/bounded-map';
-import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
 import { Timer } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
@@ -236,7 +235,7 @@ export class Caller {
   /** Parses and converts one request body at a time, so that only one half-converted request of this token is in memory. */
   private readonly conversions = new FairQueue(1);
   /** Keeps webhook posts in order: the requests that have not submitted their commands yet, in the order in which their bodies arrived. */
-  private readonly line = new Map<PendingRequest, ReturnType<typeof deferred<void>>>();
+  private readonly line = new Map<PendingRequest, PromiseWithResolvers<void>>();
   private hasMajority = false;
   /** Wakes the requests that wait for a change of the session's state. */
   private readonly waiting = new Set<() => void>();
@@ -339,7 +338,7 @@ export class Caller {
   }
 
   joinLine(request: PendingRequest): void {
-    this.line.set(request, deferred());
+    this.line.set(request, Promise.withResolvers<void>());
   }
 
   /** Waits until all earlier webhook requests of this token have submitted their commands. @throws HttpError if aborted first */
@@ -384,7 +383,7 @@ export class Caller {
     const isReached = () =>
       state === 'valid' ? this.isValid : this.session.id !== '' && (state === 'open' || this.hasMajority);
     while (!isReached()) {
-      const { promise: changed, resolve: wake } = deferred();
+      const { promise: changed, resolve: wake } = Promise.withResolvers<void>();
       this.waiting.add(wake);
       await request.wait(changed).finally(() => this.waiting.delete(wake));
     }

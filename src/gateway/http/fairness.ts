@@ -1,5 +1,4 @@
 /** Shares memory and task slots fairly among owners, such as addresses or files, so that a greedy owner harms only itself. */
-import { deferred } from '../../lib/deferred';
 import { addTo, removeFrom } from '../../lib/multimap';
 
 /** A shared memory limit. When it is exceeded, the owner using the most memory loses its oldest request or response. */
@@ -47,7 +46,7 @@ export class FairQueue {
   /** Queues a task. @returns the task's result, and a function that removes the task from the queue if it has not started yet */
   add<Result>(group: string, owner: string, task: () => Promise<Result>): [Promise<Result>, () => void] {
     const owners = this.groups.get(group) ?? new Map<string, Set<() => void>>();
-    const { promise: turn, resolve: start } = deferred();
+    const { promise: turn, resolve: start } = Promise.withResolvers<void>();
     const result = turn.then(task);
     const onDone = () => {
       this.freeSlots += 1;

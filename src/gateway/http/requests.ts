@@ -4,7 +4,6 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
-import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
 import { type Cancel, settledWithin, type Timers } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
@@ -124,7 +123,7 @@ export class Requests {
   /** The requests whose handlers still run. After a timeout response, a handler may still be waiting for the cluster. */
   private readonly running = new Set<PendingRequest>();
   /** Resolves when the last handler ends during a shutdown. */
-  private readonly drained = deferred();
+  private readonly drained = Promise.withResolvers<void>();
 
   constructor(
     private readonly timers: Timers,

@@ -7,7 +7,6 @@ import { fold } from '../../chat/values/names';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Author } from '../../client/text/names';
 import { RecentMessages } from '../../client/text/recent-messages';
-import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { removeFrom } from '../../lib/multimap';
 import { type Handler, RESTARTING } from '../net/connections';
@@ -293,7 +292,7 @@ export class Connection implements Handler, Recipient {
   async shutdown(): Promise<void> {
     if (this.isRegistered && !this.isLeaving && this.closedMs === undefined) {
       this.isLeaving = true;
-      const pong = deferred();
+      const pong = Promise.withResolvers<void>();
       this.onLastPong = pong.resolve;
       this.ping(LAST_PING);
       await this.waitBriefly(pong.promise.then(() => this.receipts.settle()));

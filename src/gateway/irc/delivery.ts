@@ -6,7 +6,6 @@ import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
 import { isIgnored, subjectOf } from '../../client/text/relevance';
-import { deferred } from '../../lib/deferred';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
 import type { Connection } from './connection';
@@ -84,7 +83,7 @@ export class Delivery {
    * @param kind the kind of event to wait for; `tags` matches any event that is sent as a TAGMSG
    */
   async postExpecting(command: Command, reply: Reply, kind: string = command.type) {
-    const seen = deferred();
+    const seen = Promise.withResolvers<void>();
     const expected = { kind, reply, onSeen: seen.resolve };
     this.expected.add(expected);
     const outcome = await this.connection.session.post(command);

@@ -4,7 +4,6 @@
  */
 import type { BalancerConnection, OnFrames, SharedConnection } from '../../client/session/balancers';
 import type { BalancerLimits } from '../../config/balancer-limits';
-import { deferred } from '../../lib/deferred';
 import { warnEvery } from '../../lib/log';
 import { Timer } from '../../lib/machine';
 import type { Frames, OnConnectionChange } from '../../protocol/transport/transport';
@@ -33,7 +32,7 @@ export class Multiplexer implements SharedConnection {
   private awaitingOutageNotice = new Set<Channel>();
   private readonly noticeTimer: Timer;
   private readonly warn: (text: string) => void;
-  private nextAttach = deferred();
+  private nextAttach = Promise.withResolvers<void>();
   private readonly queues = { waitingBytes: 0 };
   /** The encoded message that reports the present outage; undefined if clients know of none. */
   private outageNotice: Uint8Array | undefined;
@@ -189,7 +188,7 @@ export class Multiplexer implements SharedConnection {
     const sinceMs = this.options.machine.clock.monotonicMs() - this.upstream.lastOutage.afterMs - IN_FLIGHT_MS;
     this.notify(Math.min(channels.filter(({ lastRequestMs }) => lastRequestMs >= sinceMs).length, URGENT_NOTICES));
     this.nextAttach.resolve();
-    this.nextAttach = deferred();
+    this.nextAttach = Promise.withResolvers<void>();
   }
 
   private notify(count: number): void {

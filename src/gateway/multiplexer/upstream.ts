@@ -15,7 +15,6 @@ import { Retry } from '../../client/session/retry';
 import { ClientSession } from '../../client/session/session';
 import type { ClientLimits } from '../../config/client-limits';
 import { inBatches } from '../../lib/batches';
-import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
 import { type Cancel, freshRandom, Timer } from '../../lib/machine';
 import type { Signer } from '../../lib/signer';
@@ -72,7 +71,7 @@ export class Upstream {
   server = 0;
   lastOutage: Pick<OutageEvent, 'reason' | 'afterMs'> = { reason: 'moved', afterMs: 0 };
   /** Resolves if the servers do not accept the gateway's key. */
-  readonly keyRefused = deferred();
+  readonly keyRefused = Promise.withResolvers<void>();
   private session: ClientSession;
   private dealer: BalancerConnection;
   private readonly homing: Homing | undefined;
@@ -148,7 +147,7 @@ export class Upstream {
 
   /** Closes the gateway's session, which removes its anonymous users, and disconnects. If the cluster is down, the session expires. */
   async stop(): Promise<void> {
-    const stopped = deferred();
+    const stopped = Promise.withResolvers<void>();
     this.homing?.stopProbing();
     this.onStopped = stopped.resolve;
     if (this.cursor && !this.isOutageReported) {

@@ -9,7 +9,6 @@
 import { MAX_CONSUMERS } from '../../chat/state/people';
 import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { setBounded } from '../../lib/bounded-map';
-import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
 import { fail } from '../http/error';
 import { orThrow, statusOf } from '../http/responses';
@@ -55,8 +54,8 @@ export class SlackSocket {
   private readonly queue: LoggedEvent[] = [];
   /** The people whom this connection has announced to the bot: their nicks, by user ID. */
   private readonly introduced = new Map<number, string>();
-  private arrived = deferred();
-  private drained = deferred();
+  private arrived = Promise.withResolvers<void>();
+  private drained = Promise.withResolvers<void>();
   /** The log position up to which events have been sent, now and at the time of the last ping. */
   private sent = 0;
   private positionAtLastPing = 0;
@@ -64,7 +63,7 @@ export class SlackSocket {
   private received = 0;
   private saved = 0;
   private unreadChars = 0;
-  private wasRead = deferred();
+  private wasRead = Promise.withResolvers<void>();
   private isSaving = false;
   private pings = 0;
   /** The number of pings that had been sent when the bot last acknowledged an event, and when it last responded in any way. */
@@ -99,7 +98,7 @@ export class SlackSocket {
     try {
       await this.send({ type: 'hello', connection_info: { app_id: userId(this.lookup.self, 'A') } });
       while (this.isOpen) {
-        this.arrived = deferred();
+        this.arrived = Promise.withResolvers<void>();
         await (this.queue.length > 0 ? this.sendQueued() : this.arrived.promise);
       }
     } finally {
@@ -133,7 +132,7 @@ export class SlackSocket {
     const events = this.queue.splice(0, MAX_QUEUED);
     if (this.queue.length < MAX_QUEUED) {
       this.drained.resolve();
-      this.drained = deferred();
+      this.drained = Promise.withResolvers<void>();
     }
     const last = events.at(-1) as LoggedEvent;
     // Lookups use another session, whose server may lag. Wait until that server has applied the last event, so that `waitForTurn`
@@ -191,7 +190,7 @@ export class SlackSocket {
     this.unreadChars += texts.join('').length;
     if (this.unreadChars < WINDOW_CHARS || !this.isOpen) return;
     this.unreadChars = 0;
-    this.wasRead = deferred();
+    this.wasRead = Promise.withResolvers<void>();
     this.socket.ping(WINDOW_PING);
     await this.wasRead.promise;
     // Give the API calls that this portion causes time to arrive, so that `BUSY_CALLS` can slow down the next portion.

@@ -8,7 +8,6 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { attempt } from '../../lib/attempt';
-import { deferred } from '../../lib/deferred';
 import { errorCode } from '../../lib/files';
 
 /** A lookup that takes longer than this is reported as slow. */
@@ -100,8 +99,8 @@ class Helper {
   lookUp(name: string): Lookup {
     const inFlight = this.pending.get(name);
     if (inFlight) return inFlight;
-    const answer = deferred<LookupResult>();
-    const slow = deferred();
+    const answer = Promise.withResolvers<LookupResult>();
+    const slow = Promise.withResolvers<void>();
     const lookup = { answer: answer.promise, slow: slow.promise, onAnswer: answer.resolve, onSlow: slow.resolve };
     this.pending.set(name, lookup);
     this.idle.refresh();

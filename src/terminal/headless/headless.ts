@@ -35,7 +35,6 @@ import { RecentMessages } from '../../client/text/recent-messages';
 import { NOTIFY_PAUSE_MS, notifies } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { ATTENDED_MS } from '../../config/client-limits';
-import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { Escalations } from './escalations';
 import type { LineFormat } from './formats';
@@ -139,7 +138,7 @@ class Headless {
   private readonly printed = new Map<string | number, number>();
   /** An exit status set by a signal, a timeout or an output error. It overrides the session's own status. */
   private forcedStatus: number | undefined;
-  private readonly exitStatus = deferred<number>();
+  private readonly exitStatus = Promise.withResolvers<number>();
   private readonly timers: NodeJS.Timeout[] = [];
 
   constructor(private readonly options: HeadlessOptions) {

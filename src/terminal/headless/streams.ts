@@ -1,6 +1,5 @@
 /** Reads standard input as lines, and writes to a standard output that may be slow or gone. */
 import type { Readable, Writable } from 'node:stream';
-import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { decodeText } from '../../lib/user-text';
 
@@ -84,7 +83,7 @@ export class Output {
 
   write(text: string): void {
     if (this.failed || this.stream.write(text) || this.drained) return;
-    const { promise, resolve } = deferred();
+    const { promise, resolve } = Promise.withResolvers<void>();
     this.drained = promise;
     this.onDrain = () => {
       this.drained = undefined;

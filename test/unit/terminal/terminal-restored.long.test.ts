@@ -199,7 +199,7 @@ test('shrinking the terminal and enlarging it again restores the same screen', a
   shell.resize(20, 5);
   await shell.until(/^ #lobby ─+\n↑alice .*\n.*\(said\)\n alice \| #lobby.*\n> a draft$/, true);
   shell.resize(80, 24);
-  await shell.until(new RegExp(`^${text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`), true);
+  await shell.until(new RegExp(`^${RegExp.escape(text)}$`), true);
   expect(shell.cells).toEqual(cells);
 });
 

@@ -1,7 +1,5 @@
 /** Tests the web app's check for a new version of itself, on a network that loses requests. */
 
-import { deferred } from '../../../src/lib/deferred';
-
 // Uses `require`, because an import would need the browser's types, which the tests are not compiled with.
 const { GatewayCheck } = require('../../../src/web/core/gateway-check');
 
@@ -41,7 +39,7 @@ test.each<[string, Parameters<typeof fetched.mockImplementationOnce>[0]]>([
 });
 
 test('an earlier version check that fails after a reconnection does not delay the next check', async () => {
-  const hanging = deferred<Response>();
+  const hanging = Promise.withResolvers<Response>();
   fetched.mockReturnValueOnce(hanging.promise);
   const check = new GatewayCheck(() => {});
   check.onOpened();

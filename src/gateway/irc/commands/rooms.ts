@@ -16,7 +16,6 @@ import { explain } from '../../../chat/values/refusals';
 import type { Refusal } from '../../../client/session/events';
 import { plain } from '../../../client/text/irc';
 import { whoOf } from '../../../client/text/names';
-import { deferred } from '../../../lib/deferred';
 import type { Profile } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
@@ -115,7 +114,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   }
   const key = fold(room);
   if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.autoJoined.has(key))) return;
-  const joined = deferred<string>();
+  const joined = Promise.withResolvers<string>();
   connection.joining.set(key, { reply, onJoined: () => joined.resolve(connection.rooms.get(key) ?? room) });
   const outcome = await connection.session.post({ type: 'join', room });
   // A member can join a renamed room by its old name, but no join event with that name follows. Look up the current name.

@@ -1,5 +1,4 @@
 import { MINUTE_MS } from '../../../../src/chat/values/limits';
-import { deferred } from '../../../../src/lib/deferred';
 import { Pushover } from '../../../support/harness/pager-services';
 import { closeAll } from '../../../support/harness/programs';
 import { until } from '../../../support/harness/until';
@@ -112,7 +111,7 @@ test('after a server error, nothing is sent for 5 s', async () => {
 
 test('pages, polls and checks together use at most two connections, and the check rings nobody', async () => {
   const { receipt = '' } = await pager.send(pageTo(USER));
-  const gate = deferred();
+  const gate = Promise.withResolvers<void>();
   service.gate = gate.promise;
   const pages = ['p2', 'p3'].map((pageId) => pager.send(pageTo(USER, { pageId })));
   const all = Promise.all([...pages, pager.isAcknowledged?.(receipt), pager.check?.()]);

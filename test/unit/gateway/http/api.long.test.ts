@@ -20,7 +20,6 @@ import { BODY_MS, STREAM_MS } from '../../../../src/gateway/http/input';
 import { Pacer } from '../../../../src/gateway/http/pacer';
 import { GRACE_MS, HOLD_MS, PendingRequest } from '../../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../../src/gateway/http/server';
-import { deferred } from '../../../../src/lib/deferred';
 import { until } from '../../../support/harness/until';
 import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 import recorded from '../webhooks/alert-requests.json';
@@ -129,7 +128,7 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
 
 /** Sends the requests in order, and keeps the gateway from parsing any of them until all their bodies have arrived. */
 async function sendTogether({ waiting }: Awaited<ReturnType<typeof sceneOf>>, ...senders: (() => Promise<unknown>)[]) {
-  const { promise: allArrived, resolve } = deferred();
+  const { promise: allArrived, resolve } = Promise.withResolvers<void>();
   const { run } = Pacer.prototype;
   const held = jest.spyOn(Pacer.prototype, 'run').mockImplementationOnce(function (this: Pacer, ...args) {
     return allArrived.then(() => run.apply(this, args));
@@ -315,7 +314,7 @@ describe('a webhook that receives alerts from a monitoring system', () => {
 
   test('submits a request to the cluster without waiting for the result of the previous one', () =>
     withPrograms(async ({ webhook }) => {
-      const outcome = deferred<Json>();
+      const outcome = Promise.withResolvers<Json>();
       const post = jest.spyOn(Caller.prototype, 'post').mockReturnValueOnce(outcome.promise);
       const first = webhook('first');
       await until('it is submitted', () => post.mock.calls.length > 0);

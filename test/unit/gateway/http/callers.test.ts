@@ -6,7 +6,6 @@ import { HttpError } from '../../../../src/gateway/http/error';
 import type { PendingRequest } from '../../../../src/gateway/http/requests';
 import type { ClusterConnection } from '../../../../src/gateway/sessions/cluster-connection';
 import { attempt } from '../../../../src/lib/attempt';
-import { deferred } from '../../../../src/lib/deferred';
 import { createLogger } from '../../../../src/lib/log';
 
 jest.mock('../../../../src/config/keys/token', () => {
@@ -130,7 +129,7 @@ test("a request that is refused before its webhook's session has opened is logge
     standby,
     createLogger('gateway', 'warn', write),
   );
-  const { promise: opened, resolve: open } = deferred<{ type: string }>();
+  const { promise: opened, resolve: open } = Promise.withResolvers<{ type: string }>();
   const session = { nick: '', state: {}, opened, ended: new Promise(() => {}), post() {} };
   jest.spyOn(Caller.prototype, 'openSession').mockReturnValue(session as never);
   const request = { http: { address: '', admit() {} } } as unknown as PendingRequest;

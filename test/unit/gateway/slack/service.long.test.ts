@@ -19,7 +19,6 @@ import { METHODS } from '../../../../src/gateway/slack/methods';
 import { MAX_RUNNING_CALLS, TICKET_MS } from '../../../../src/gateway/slack/service';
 import { BUSY_PAUSE_MS, PING_MS, REFUSAL_MS, SILENT_PINGS } from '../../../../src/gateway/slack/socket';
 import { APPEND_MS } from '../../../../src/gateway/slack/streams';
-import { deferred } from '../../../../src/lib/deferred';
 import { TokenBucket } from '../../../../src/lib/rate';
 import { until } from '../../../support/harness/until';
 import { runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
@@ -419,7 +418,7 @@ story(
   "API calls beyond the concurrency limit are queued, and slow down the delivery of the bot's events",
   async ({ call, connect, say, gateway, token }) => {
     const bot = await connect();
-    const release = deferred();
+    const release = Promise.withResolvers<void>();
     const caller = gateway.http.callers.get(token, '');
     const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
     const pause = jest.spyOn(Lookup.prototype, 'pause');
@@ -799,7 +798,7 @@ story(
   'text that is appended to a streamed message while an edit is in flight is combined into the next edit, in order',
   async ({ call }) => {
     const { ts } = await call('chat.startStream');
-    const held = deferred();
+    const held = Promise.withResolvers<void>();
     const pause = jest.spyOn(Lookup.prototype, 'pause').mockReturnValue(held.promise);
     const started = jest.spyOn(METHODS as Json, 'chat.appendStream');
     const calls: Promise<Json>[] = [];
