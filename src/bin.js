@@ -27,8 +27,24 @@ const root = path.join(__dirname, '..');
 const source = path.join(root, 'src', 'main.ts');
 
 if (!fs.existsSync(source) || require('../scripts/build').isBuilt()) {
+  cacheCompiledCode(path.join(root, 'dist'));
   require('../dist/program/main');
 } else {
   require('ts-node').register({ swc: true, project: path.join(root, 'tsconfig.json') });
   require(source);
+}
+
+/**
+ * Lets Node keep the compiled code in the program's own folder, so that only a user who can change the program can change the cache.
+ * Only the owner of that folder gets a cache, because the next build could not delete one that root had left there.
+ */
+function cacheCompiledCode(dist) {
+  const cache = path.join(dist, 'compile-cache');
+  try {
+    if (fs.statSync(dist).uid !== process.getuid()) return;
+    fs.mkdirSync(cache, { recursive: true, mode: 0o700 });
+    require('node:module').enableCompileCache(cache);
+  } catch {
+    // In a read-only installation the program runs without a cache.
+  }
 }

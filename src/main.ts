@@ -67,6 +67,3 @@ function endWithoutOutput(error: NodeJS.ErrnoException): void {
     process.exit(report(new ExitError(EXIT.disk, `cannot write to standard output: ${error.message}`)));
   if (needsReader()) process.exit(EXIT.ok);
 }
-
-// biome-ignore lint/complexity/noUselessEmptyExport: without an export, the bundler takes this file for CommonJS
-export {};

@@ -1,5 +1,5 @@
 /** Preloaded into a command to plant a bug: applying a round with the text `poison` throws, or kills the process if FATAL=kill. */
-const { ChatMachine } = require('../support/jest/bundled').fileWith('ChatMachine');
+const { ChatMachine } = require('../support/jest/unbundled').moduleAt('chat/machine');
 
 const { apply } = ChatMachine.prototype;
 ChatMachine.prototype.apply = function (round, batch) {

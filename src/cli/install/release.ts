@@ -9,11 +9,8 @@ import { EXIT, ExitError } from '../../lib/exit';
 const LOCK = 'package-lock.json';
 const PROGRAM = ['package.json', LOCK, 'src/bin.js', 'dist/program', 'dist/web', 'ops'];
 const DOCUMENTS = ['README.md', 'CHANGELOG.md', 'LICENSE', 'docs', 'examples'];
-/**
- * The files that identify a build. main.js refers to the other built files by their hashes. The version number is not
- * enough, because all checkouts between two releases share it.
- */
-export const BUILD_FILES = ['dist/program/main.js', LOCK];
+/** The files that identify a build. The version number is not enough, because all checkouts between two releases share it. */
+export const BUILD_FILES = ['dist/program/main.js', 'dist/program/worker.js', LOCK];
 
 interface Locked {
   readonly version: string;

@@ -14,7 +14,7 @@ const SWC = {
   sourceMaps: true,
 };
 
-/** Replaces a module's export getters, which slow down each call from another file, by plain values. scripts/bundle.js does the same. */
+/** Replaces a module's export getters, which slow down each call from another file, by plain values. */
 const VALUES = "module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });";
 
 exports.process = (source, filename) => {
