@@ -1,10 +1,12 @@
-/** The web app's dialog that sets up paging, with a real ntfy server. */
+/** The web app's dialog that sets up paging, with real servers for ntfy and mail. */
 
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
+import { MailSink } from '../support/harness/mail-sink';
 import { NTFY_TOKEN, startNtfy } from '../support/harness/pager-services';
+import { closedLater } from '../support/harness/programs';
 import { until } from '../support/harness/until';
 import RECORDED from '../unit/gateway/webhooks/alert-requests.json';
 import {
@@ -22,11 +24,17 @@ import {
 } from './browser';
 
 let ntfy: Awaited<ReturnType<typeof startNtfy>>;
+let sink: MailSink;
 
 async function configure(): Promise<void> {
   ntfy = await startNtfy();
   cluster.configure((written) => Object.assign(written, { pagers: { ntfy: { url: ntfy.url } } }));
   writeFileSync(path.join(path.dirname(cluster.config), 'keys', 'ntfy.token'), NTFY_TOKEN, { mode: 0o600 });
+}
+
+async function configureMail(): Promise<void> {
+  sink = closedLater(await MailSink.start());
+  cluster.configure((written) => Object.assign(written, { mail: sink.config }));
 }
 
 async function untilDone(page: Page, steps: number): Promise<void> {
@@ -96,4 +104,33 @@ testPage(
     await sees(ann, /monitor in #alerts: Disk/, 'dialog .escalation');
   },
   { closed: true, programs: ['ntfy'], configure },
+);
+
+testPage(
+  'an admin who has scheduled only a colleague confirms her mail address, and the dialog shows it as her contact method',
+  async () => {
+    const ann = await enter(await invite('ann'));
+    await cluster.client('bob', await invite('bob')).joined();
+    await synod(['people', 'role', 'ann', 'admin', '--config', cluster.config]);
+    await press(ann, 'Administration');
+    await press(ann, /^Set up paging/);
+    await press(ann, 'Add people');
+    await press(ann, 'Add: bob');
+    await press(ann, 'Done');
+    await press(ann, 'Remove: ann');
+    await press(ann, 'Save the schedule');
+    await sees(ann, '@oncall: bob is on call', 'dialog');
+
+    await press(ann, /Your contact method/);
+    await ann.getByLabel('Your e-mail address').fill('ann@example.org');
+    await press(ann, 'Add: E-mail address');
+    const { text } = await sink.mailTo('ann@example.org', /^Confirm/);
+    await ann.getByLabel('Code from the mail').fill(/code is (\S+)/.exec(text)?.[1] ?? '');
+    await press(ann, 'Confirm');
+    await sees(ann, 'Pages reach you by e-mail', 'dialog');
+    await ann.reload();
+    await openFromSwitcher(ann);
+    await untilDone(ann, 2);
+  },
+  { closed: true, configure: configureMail },
 );

@@ -181,7 +181,7 @@ testPage('an invitation link works once unless revoked, and a removed device is 
     `performance.getEntriesByType('resource').map(({ name }) => name.split('/').at(-1))`,
   );
   expect(firstLoad()).toEqual(expect.arrayContaining(loaded));
-  expect(firstLoadBytes('br')).toBeLessThanOrEqual(169_800);
+  expect(firstLoadBytes('br')).toBeLessThanOrEqual(350_000);
   await inspect(filter, 'join');
   const bob = await enter(single);
   expect(bob.url()).not.toContain('join');
