@@ -74,7 +74,7 @@ export function conversationName(nicks: readonly string[], own = ''): string {
 }
 
 /** The names of IRC network services. IRC clients send passwords to them automatically, so no nick may resemble one. */
-const SERVICES = /* @__PURE__ */ 'Nick Chan Auth Sasl User Oper Memo Host Bot Help Hist Info Stat Group'
+const SERVICES = 'Nick Chan Auth Sasl User Oper Memo Host Bot Help Hist Info Stat Group'
   .split(' ')
   .map((name) => `${name}Serv`);
 
@@ -240,7 +240,7 @@ export const NAME_CHARACTERS = madeOf(COMMON, ...Object.values(SCRIPTS));
  */
 export const STABLE = madeOf('0-7f', READ, COMMON, ...Object.values(SCRIPTS));
 
-const SCRIPT_SETS = /* @__PURE__ */ [...COMBINED_SCRIPTS, ...Object.keys(SCRIPTS).map((code) => [code])].map((codes) =>
+const SCRIPT_SETS = [...COMBINED_SCRIPTS, ...Object.keys(SCRIPTS).map((code) => [code])].map((codes) =>
   madeOf(COMMON, ...codes.map((code) => SCRIPTS[code] as string)),
 );
 
@@ -249,7 +249,7 @@ function isInOneScript(name: string): boolean {
   return SCRIPT_SETS.some((writing) => writing.test(name));
 }
 
-const zeros = /* @__PURE__ */ parseCodes(ZEROS);
+const zeros = parseCodes(ZEROS);
 
 function parseCodes(list: string): readonly number[] {
   return list.split(' ').map((code) => Number.parseInt(code, 16));
@@ -273,10 +273,10 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 }
 
 /** Maps each character to the representative of all its lookalikes, in either case. A character without an entry maps to itself. */
-const prototypes = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
+const prototypes = memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
 /** Case-sensitive exceptions to `prototypes`. For example, Greek `ν` looks like `v`, although its capital looks like `N`. */
-const prototypesAsShown = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() =>
+const prototypesAsShown = memoizeLast<void, ReturnType<typeof parseLooks>>(() =>
   parseLooks(LOOKS_AS_SHOWN),
 );
 

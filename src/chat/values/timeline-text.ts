@@ -1,4 +1,4 @@
-/** The wording of a timeline for all clients. It is apart from timeline.ts, so that the web app loads it only on demand. */
+/** The wording of a timeline for all clients. */
 
 import { counted } from '../../lib/format';
 import { OBSTACLES } from './coverage';

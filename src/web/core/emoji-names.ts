@@ -1,4 +1,4 @@
-/** The emoji names would be a tenth of the bundle, so they are loaded only when the user types a colon or opens the picker. */
+/** The list of emoji names is large, so it is loaded only when the user types a colon or opens the picker. */
 
 export let EMOJI_NAMES = '';
 

@@ -9,7 +9,7 @@ import { OtherAccount } from './signed-out';
 
 const MAX_CHARS = 64;
 
-/** `maria-lopez` for "Maria Lopez". Importing chat/rules/usernames.ts instead would add its Unicode tables to the web app's first load. */
+/** Suggests `maria-lopez` for "Maria Lopez". The servers check whether the username is valid and free. */
 function suggestUsername(name: string): string {
   const words = name.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu);
   return words?.join('-') ?? '';

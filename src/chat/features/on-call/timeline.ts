@@ -127,15 +127,14 @@ function rowOf({ state, actor }: QueryContext, entry: Entry): TimelineRow | [] {
   };
 }
 
-/** The web app has a dialog for timelines, so its build leaves this function out. */
-const timelineLines = (rows: readonly TimelineRow[], { index }: { index: number }, dateOf: DateOf) => {
+function timelineLines(rows: readonly TimelineRow[], { index }: { index: number }, dateOf: DateOf) {
   const timeOf = (time: number) => dateOf(time, true);
   return listed(`timeline of message ${index}`, rows, (row) =>
     [`${timeOf(row.time)}  ${formatTimelineRow(row, timeOf)}`, formatRepetitions(row, timeOf)]
       .filter(Boolean)
       .join('; '),
   );
-};
+}
 
 const timelineQuery = query('timeline', {
   summary:

@@ -1,4 +1,4 @@
-/** Formats times for pages. This is apart from quiet-hours.ts, which is in the web app's first download. */
+/** Formats times for the pages that servers and gateways send. */
 
 import { clockIn } from './quiet-hours';
 
