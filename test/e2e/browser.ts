@@ -14,6 +14,7 @@ import { Cluster, type ClusterSettings, synod } from '../support/harness/cluster
 import { freePorts } from '../support/harness/ports';
 import { closeAll, closedLater, testWith } from '../support/harness/programs';
 import { until } from '../support/harness/until';
+import { expectNoOffences, offences, watchForErrors } from './offences';
 
 export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 export const LAPTOP = { viewport: { width: 1440, height: 900 } };
@@ -26,8 +27,6 @@ const HEADLESS_SHELL = findProgram('chromium-headless-shell');
 /** The cluster and ports of the running test. */
 export let cluster: Cluster;
 export let ports: { readonly irc: number; readonly web: number };
-/** Problems observed in any page, which fail the test. */
-export let offences: string[];
 let browser: Browser;
 let sharedBrowser: Browser;
 let isShared = false;
@@ -42,15 +41,15 @@ afterAll(() => sharedBrowser?.close());
 afterEach(async () => {
   await closeAll();
   if (!isShared) await cluster.stop();
-  expect([...new Set(offences)]).toEqual([]);
+  expectNoOffences();
 });
 
 interface Settings extends ClusterSettings {
   readonly programs?: readonly ('irssi' | 'ntfy')[];
   /** Set this to use the full Chromium, because the headless shell cannot show notifications. */
   readonly showsNotifications?: boolean;
-  /** Runs before the servers start. */
-  readonly configure?: () => Promise<void>;
+  /** Runs before the servers start. It is given the port at which the gateway will serve the web app. */
+  readonly configure?: (webPort: number) => Promise<void>;
   /** Runs before the gateway starts. */
   readonly prepare?: () => void;
 }
@@ -59,35 +58,33 @@ interface Settings extends ClusterSettings {
 export function testPage(name: string, story: () => Promise<void>, settings: Settings = {}): void {
   const { programs = [] } = settings;
   testWith(['chromium', ...programs], name, async () => {
-    offences = [];
     browser = settings.showsNotifications ? closedLater(await launchBrowser()) : sharedBrowser;
     await startCluster(settings);
     await story();
   });
 }
 
-/** Like `testPage`, for a file whose tests all use one cluster. `onStarted` runs once, before the first test. */
+/** Like `testPage`, for a file or a `describe` block whose tests all use one cluster. `onStarted` runs once, before the first test. */
 export function sharedCluster(settings: Settings, onStarted: () => Promise<void>) {
-  let started: Promise<void> | undefined;
   isShared = true;
+  // Start in a hook, which has a timeout of its own, so that a long setup does not use up the time of the first test.
+  beforeAll(async () => {
+    if (!CHROMIUM) return;
+    browser = sharedBrowser;
+    await startCluster(settings);
+    await onStarted();
+  });
   afterAll(() => cluster?.stop());
-  return (name: string, story: () => Promise<void>) =>
-    testWith(['chromium'], name, async () => {
-      offences = [];
-      browser = sharedBrowser;
-      started ??= startCluster(settings).then(onStarted);
-      await started;
-      await story();
-    });
+  return (name: string, story: () => Promise<void>) => testWith(['chromium'], name, story);
 }
 
 async function startCluster(settings: Settings): Promise<void> {
   cluster = await Cluster.create({ servers: 1, ...settings });
   cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
-  await settings.configure?.();
+  const web = await freePorts(1);
+  await settings.configure?.(web);
   cluster.startAll();
   settings.prepare?.();
-  const web = await freePorts(1);
   const [irc] = await Promise.all([cluster.startGateway('--web-port', String(web)), cluster.untilServing()]);
   ports = { web, irc };
 }
@@ -102,8 +99,7 @@ export async function invite(nick: string, ...flags: string[]): Promise<string> 
 /** Opens a link in a new browser. */
 export async function visit(link: string, options: BrowserContextOptions = LAPTOP): Promise<Page> {
   const context = closedLater(await browser.newContext({ reducedMotion: 'reduce', ...options }));
-  context.on('weberror', (error) => offences.push(String(error.error().stack)));
-  context.on('console', (line) => /Content Security/.test(line.text()) && offences.push(line.text()));
+  watchForErrors(context);
   context.on(
     'request',
     (request) => /^http:\/\/(127\.0\.0\.1|localhost):/.test(request.url()) || offences.push(request.url()),

@@ -5,7 +5,8 @@ import path from 'node:path';
 import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
 import { until } from '../support/harness/until';
-import { cluster, enter, invite, network, offences, ports, say, sees, testPage } from './browser';
+import { cluster, enter, invite, network, ports, say, sees, testPage } from './browser';
+import { offences } from './offences';
 
 const PICTURE = '.room figure img';
 const ICON = path.join(__dirname, '../../src/web/static/icon.png');

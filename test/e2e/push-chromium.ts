@@ -12,6 +12,7 @@ import { chromium } from 'playwright-core';
 import { CHROMIUM } from '../support/harness/browser';
 import { closedLater } from '../support/harness/programs';
 import { until } from '../support/harness/until';
+import { watchForErrors } from './offences';
 
 const PROTOCOL = 41;
 const PACKET = { loggedIn: 3, data: 8 };
@@ -74,6 +75,7 @@ export async function pushChromium(profile: string, pem: string) {
   const context = closedLater(
     await chromium.launchPersistentContext(profile, { executablePath: CHROMIUM as string, args }),
   );
+  watchForErrors(context);
   const pair = (name: string, value: string | null) => field(FIELD.pair, field(1, name), field(2, value));
   const push = async (body: Buffer) => {
     await until('the browser waits for pushes', () => connection !== undefined);

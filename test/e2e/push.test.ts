@@ -7,9 +7,11 @@ import { freePorts } from '../support/harness/ports';
 import { closeAll, closedLater, testWith } from '../support/harness/programs';
 import { until } from '../support/harness/until';
 import { certificate, HOST, Phone, type Posted, pushService } from '../unit/gateway/channels/push-service';
+import { expectNoOffences } from './offences';
 import { pushChromium } from './push-chromium';
 
 afterEach(closeAll);
+afterEach(expectNoOffences);
 
 /**
  * A script for the service worker that records which notifications alert the user and which are shown silently. It also keeps them on

@@ -23,6 +23,7 @@ import { subscribing } from '../unit/chat/subscribing';
 import { certificate, Phone, pushService } from '../unit/gateway/channels/push-service';
 import { Shell } from '../unit/terminal/shell';
 import { FakeBucket } from './bucket';
+import { expectNoOffences, watchForErrors } from './offences';
 import { installRelease } from './releases/program';
 
 const REFUSAL = /still running .*--rehearse.*--take-over\n$/;
@@ -45,6 +46,7 @@ afterEach(async () => {
   bucket.stop();
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 });
+afterEach(expectNoOffences);
 
 const attempt = (config: string, ...args: string[]) => synod([...args, '--config', at(config)], '', env);
 
@@ -184,6 +186,7 @@ testWith(
 
     expect(await must('copy', 'status')).toContain(REHEARSAL_NOTICE);
     const page = await closedLater(await launchBrowser()).newPage();
+    watchForErrors(page.context());
     await page.goto(await newLink());
     await page.getByRole('button', { name: 'Join' }).click();
     for (const text of [REHEARSAL_NOTICE, 'hello from the backup']) await page.getByText(text).first().waitFor();

@@ -10,9 +10,11 @@ import { openSession } from '../support/harness/session';
 import { until } from '../support/harness/until';
 import { personKey } from '../support/people';
 import { certificate, pushService } from '../unit/gateway/channels/push-service';
+import { expectNoOffences } from './offences';
 import { pushChromium } from './push-chromium';
 
 afterEach(closeAll);
+afterEach(expectNoOffences);
 
 const LISTEN = `
   self.shown = [];

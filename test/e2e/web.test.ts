@@ -21,7 +21,6 @@ import {
   join,
   LAPTOP,
   network,
-  offences,
   openMenu,
   openSettings,
   PHONE,
@@ -36,6 +35,7 @@ import {
   visit,
 } from './browser';
 import { busyDay } from './busy-day';
+import { offences } from './offences';
 
 const ROOT = path.join(__dirname, '../..');
 const STATUS = '.room [role=status]';

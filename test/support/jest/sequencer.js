@@ -7,7 +7,7 @@ const { default: Sequencer } = require('@jest/test-sequencer');
 
 /** Each group starts before the next one, and before all other files. */
 const FIRST = [
-  /e2e\/(web|library|slow-client)\.test\.ts$/,
+  /e2e\/(web|web-screens|library|slow-client)\.test\.ts$/,
   /(e2e\/(sign-in|dialogs|links|disks|upgrade|respawn|porcupine|members|history|push)|simulator\.long)\.test\.ts$/,
   // These often wait. The remaining files only compute, and so keep all cores busy until the end.
   /e2e\//,
