@@ -9,7 +9,20 @@ import type { Page } from 'playwright-core';
 import { synod } from '../support/harness/cluster';
 import { WEB_APP } from '../support/harness/first-load';
 import type { ClientEvent, JsonClient } from '../support/harness/json-client';
-import { cluster, enter, invite, join, openMenu, PHONE, ports, press, say, sees, sharedCluster, visit } from './browser';
+import {
+  cluster,
+  enter,
+  invite,
+  join,
+  openMenu,
+  PHONE,
+  ports,
+  press,
+  say,
+  sees,
+  sharedCluster,
+  visit,
+} from './browser';
 import { addPagerService, busyNight } from './busy-night';
 
 const SOURCES = path.join(__dirname, '../../src/web');

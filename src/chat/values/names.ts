@@ -276,9 +276,7 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 const prototypes = memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
 /** Case-sensitive exceptions to `prototypes`. For example, Greek `ν` looks like `v`, although its capital looks like `N`. */
-const prototypesAsShown = memoizeLast<void, ReturnType<typeof parseLooks>>(() =>
-  parseLooks(LOOKS_AS_SHOWN),
-);
+const prototypesAsShown = memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS_AS_SHOWN));
 
 /** NFKC, except that one vowel of Thai and one of Lao stay a single character, as people write them. */
 function compose(text: string): string {
