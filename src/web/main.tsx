@@ -2,7 +2,6 @@
 
 import { render } from 'preact';
 import type { Greeting } from '../client/session/gateway-dealer';
-import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { App } from './app';
 import { Chat } from './core/chat';
@@ -30,7 +29,7 @@ let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEB
 const gateway = new GatewayCheck(() => redraw());
 
 async function start(getKey = deviceKey): Promise<void> {
-  const greeted = deferred<Greeting>();
+  const greeted = Promise.withResolvers<Greeting>();
   const socket = new GatewaySockets((greeting) => {
     save(GREETING, greeting);
     greeted.resolve(greeting);

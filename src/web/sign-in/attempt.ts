@@ -7,7 +7,6 @@ import { Client, type ConnectOptions } from '../../client/session/client';
 import { type ErrorEvent, isAccessRevoked } from '../../client/session/events';
 import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
-import { deferred } from '../../lib/deferred';
 import { clientOptions, GatewaySockets } from '../core/socket';
 import { deviceKey, GATEWAYS, GREETING, load, PENDING_SIGN_INS } from '../core/storage';
 
@@ -48,7 +47,7 @@ export async function signIn(credential: Credential): Promise<ErrorEvent> {
 }
 
 async function openOnce(signer: DeviceKey, credential: Credential): Promise<ErrorEvent | undefined> {
-  const greeted = deferred<Greeting>();
+  const greeted = Promise.withResolvers<Greeting>();
   const socket = new GatewaySockets(greeted.resolve);
   const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);
   const options = { ...clientOptions(greeting, socket, signer), history: 0 };

@@ -110,12 +110,10 @@ export function changeRole(application: Application, author: Author, found: Pers
 const RECOVERY = { nick: nameOrId, code: text };
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
-const recover = adminCommand('recover', RECOVERY, (request, given) => recoverNamed(request, given));
+const recover = adminCommand('recover', RECOVERY, recoverNamed);
 
 /** Like `recover`, for a stolen device. `since` is when the theft began, in milliseconds since the epoch. */
-const recoverSince = adminCommand('recover-since', { ...RECOVERY, since: count }, (request, given) =>
-  recoverNamed(request, given),
-);
+const recoverSince = adminCommand('recover-since', { ...RECOVERY, since: count }, recoverNamed);
 
 function recoverNamed(request: Request, given: ValuesOf<typeof RECOVERY> & Pick<Recovery, 'since'>): AdminResult {
   const { nick, code, since } = given;
