@@ -98,7 +98,7 @@ testWith(
     // The gateway and the posting client still run the previous release.
     await admin.post({ type: 'set-group', group: 'oncall', nicks: ['sleeper', 'poster1'] });
     await Promise.all([admin.post(MENTION), admin.post(URGENT)]);
-    await until('the call is pushed', () => pushed.includes('@oncall wake up'));
+    await until('the page is pushed', () => pushed.some((body) => body.includes('@oncall wake up')));
     const [poster] = load.clients as [JsonClient];
     await poster.sees(['@oncall wake up']);
     const shown = poster.transcript().filter(({ text }) => text.startsWith('@oncall'));

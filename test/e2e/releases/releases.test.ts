@@ -60,6 +60,7 @@ function withoutShifts(record: { readonly schedule?: { people: string[]; days: n
 describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (version, source) => {
   const fileOf = (name: string) => path.join(RELEASES, version, name);
   const isImported = source === 'export.jsonl';
+  const isRestored = source.endsWith('-backup');
   let kept: Credentials;
   let chat: TeamChat;
 
@@ -88,10 +89,12 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       const ignored = isImported ? { id: 0, target: 0 } : {};
       // An import also rewrites the messages of firing alerts, which a later test checks.
       const isKept = (line: string) => !isImported || !line.includes('[FIRING');
+      // A restore ends all sessions, which counts as the last use of their credentials.
+      const reviver = (key: string, value: unknown) => (isRestored && key === 'lastUse' ? '' : value);
       const recordsOf = (text: string) =>
         linesOf(text)
           .filter(isKept)
-          .map((line) => ({ ...JSON.parse(line), ...ignored }));
+          .map((line) => ({ ...JSON.parse(line, reviver), ...ignored }));
       const recorded = recordsOf(readFileSync(fileOf('export.jsonl'), 'utf8')).map(withoutShifts);
       // Skip the first and the last record. The first depends on the clock, and the running chat may add notices before the last.
       expect(recordsOf(await chat.export()).slice(1, recorded.length - 1)).toMatchObject(recorded.slice(1, -1));
@@ -246,11 +249,12 @@ describe.each(SOURCES)('in a chat loaded from the release fixture %s/%s,', (vers
       expect(rotation.people.map(({ nick }: { nick: string }) => nick).sort()).toEqual(['ann', 'bob']);
     });
 
-    test("an alert's owner and a person's pager are kept, unless the chat was imported", async () => {
+    test("an open alert and a person's pager are kept unless the chat was imported, and the alert's owner unless it was restored", async () => {
       const { rows } = await chat.api(kept.bob).get('open-alerts');
       const owned = rows.filter(({ title }: { title: string }) => title === 'The dns server is down');
       const isKept = !isImported;
-      expect(owned).toMatchObject(isKept ? [{ state: 'acknowledged', owner: { nick: 'bob' } }] : []);
+      const ownership = isRestored ? {} : { state: 'acknowledged', owner: { nick: 'bob' } };
+      expect(owned).toMatchObject(isKept ? [ownership] : []);
       expect((await chat.api(kept.carol).get('pagers')).rows).toMatchObject(isKept ? [{ service: 'ntfy' }] : []);
     });
   }
