@@ -10,7 +10,6 @@ import { BIN } from '../support/harness/constants';
 import { filesWith } from '../support/harness/files';
 import { freePorts } from '../support/harness/ports';
 import { openSession } from '../support/harness/session';
-import { personKey } from '../support/people';
 import { installRelease } from './releases/program';
 
 let cluster: Cluster;
@@ -26,7 +25,6 @@ beforeEach(async () => {
   port = await freePorts(3);
   oldBin = installRelease(cluster.folder).bin;
   cluster.configure((written) => Object.assign(written, { url: `http://localhost:${port}` }));
-  cluster.configure(({ people }) => Object.assign(people, { firstAdmin: personKey(1) }));
 });
 
 afterEach(async () => {
@@ -53,7 +51,9 @@ async function addBot(nick: string, bin = BIN): Promise<string> {
 /** Registers a token by the hash of its secret, as data format 21 has them. @param other a token from which the addresses are copied */
 async function addBotByHash(nick: string, other: string): Promise<string> {
   const secret = 'abcdefghjkmnpqrstuvwxyz234';
-  const { session, close } = openSession(cluster.config, 1, { nick: 'ann' });
+  const invited = await synod(['invite', 'ann', '--config', cluster.config]);
+  const [, code = ''] = /join=([\w-]+)/.exec(invited.stdout) ?? [];
+  const { session, close } = openSession(cluster.config, 1, { nick: 'ann', code });
   await session.post({ type: 'join', room: 'lobby' });
   const outcome = await session.post({ type: 'add-bot', nick, room: 'lobby', renew: false, code: hashOfCode(secret) });
   await session.close();

@@ -52,7 +52,7 @@ const withFixedMembers = [
     to: '',
   }),
   fault('a-heartbeat-that-is-resolved-by-hand-stays-resolved', 2, 'src/chat/features/alerts/heartbeats.ts', {
-    from: '|| hasLostAlert(state, row) || state.isEnabled(VERSION_0_6);',
+    from: '|| hasLostAlert(state, row) || state.isPastFormat(21);',
     to: '|| hasLostAlert(state, row);',
   }),
   fault('the-fallback-waits-for-a-broken-pager', 4, 'src/chat/features/outbox/senders.ts', {

@@ -989,11 +989,18 @@ describe('in the HTTP API,', () => {
   test("URL parameters are type-checked, repeated parameters form a list, and `name` is an alias for an operation's first parameter", () =>
     withPrograms(async ({ call, room }) => {
       const { nick, person } = await call('me');
-      for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`, `profiles?name=${nick}`])
+      for (const query of [`profiles?nicks=nobody&nicks=${nick}`, `users?person=${person}`])
         expect((await call(query)).rows).toMatchObject([{ nick }]);
       const withNicks = (count: number) => `absent?room=${room}${'&nicks=x'.repeat(count)}`;
       expect((await call(withNicks(100))).rows).toMatchObject([{ why: 'unknown', typed: 'x' }]);
-      for (const query of [withNicks(101), 'names', 'names?room=a&name=b', 'own-rooms?people=x', 'devices?name=a'])
+      for (const query of [
+        withNicks(101),
+        'names',
+        'names?room=a&name=b',
+        'own-rooms?people=x',
+        'devices?name=a',
+        `profiles?name=${nick}`,
+      ])
         expect([query, (await call(query)).status]).toEqual([query, 400]);
     }));
 
