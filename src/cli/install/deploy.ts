@@ -259,8 +259,8 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const all: readonly (Requirement | false)[] = [
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
     [
-      `${NODE} --version | grep -E '${NODE_VERSIONS.source}'`,
-      'has no Node, or an old one; install Node 26 in /usr or /usr/local',
+      `${NODE} --version | grep -E '${NODE_VERSIONS.source}' && ${NODE} -e Temporal`,
+      'has no Node, or an old one, or one without Temporal; install Node 26 from nodejs.org in /usr or /usr/local',
     ],
     ['command -v ss', 'has no ss; install iproute2'],
     hasCaddyfile && [

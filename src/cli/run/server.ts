@@ -22,6 +22,7 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { type Logger, logOf } from '../../lib/log';
 import { freshRandom, systemClock, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
+import { requireTemporal } from '../../lib/time-zones';
 import type { Transport } from '../../protocol/transport/transport';
 import { type RunningServer, runServer } from '../../server/process';
 import { HistoryError } from '../../store/history/bytes';
@@ -71,6 +72,7 @@ export async function server(flags: ServerFlags): Promise<number> {
 
 /** Starts a server in this process. @throws ConfigError, ExitError, StorageError */
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
+  requireTemporal();
   let config = first;
   const self = serverOf(config, flags.id);
   const log = logOf(`server ${self.id}`);

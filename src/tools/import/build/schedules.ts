@@ -5,6 +5,7 @@ import { presentStateOf } from '../../../chat/features/on-call/handovers';
 import type { ChatMachine } from '../../../chat/machine';
 import { type Schedule, Schedules } from '../../../chat/state/schedules';
 import { type UserGroup, UserGroups } from '../../../chat/state/user-groups';
+import { requireTemporal } from '../../../lib/time-zones';
 import { badInput, type RecordOf, shown } from '../../export/records';
 
 /**
@@ -18,6 +19,7 @@ export function addSchedule(
   { people: names, present, overrides: written = [], ...timing }: NonNullable<RecordOf<'group'>['schedule']>,
   numbersOf: (names: readonly string[]) => readonly number[],
 ): void {
+  requireTemporal();
   const plan = planHandovers(timing);
   if (plan.handovers.length === 0)
     throw badInput(`the group ${shown(group.name)}`, `this machine knows no time zone ${shown(timing.timeZone)}`);
