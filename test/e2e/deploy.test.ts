@@ -63,10 +63,13 @@ function setBackup(config: string, to: string): void {
   writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), backup: { to } }));
 }
 
+/** Lets the hosts pass their checks, whose script also asks whether the service is active. */
+const PASSING = '*boot_id*) echo $host;;';
+
 const restarted = (log: readonly string[]) => log.filter((line) => line.includes('restart')).map(([host]) => host);
 
 test('each host gets only its own server key, a stopped host starts first, and the others restart in turn', () => {
-  const { status, log } = deploy('b*is-active*) exit 3;;');
+  const { status, log } = deploy(`${PASSING} b*is-active*) exit 3;;`);
   expect(status).toBe(0);
   const steps = log.flatMap((line) => /^(\w) .*(server-\d\.key|no-block|restart)/.exec(line)?.slice(1).join(' ') ?? []);
   expect(steps).toEqual(['b server-2.key', 'b no-block', 'a server-1.key', 'a restart', 'c server-3.key', 'c restart']);
@@ -130,7 +133,7 @@ test.each([
   mkdirSync(at('home/server-3'), { recursive: true });
   const withFormat = (found: number, ...options: string[]) => {
     writeFileSync(at('home/server-3/owner.json'), JSON.stringify({ format: found }));
-    return deploy(`${checking('owner.json')} *is-active*) exit 3;;`, 'mine', ...options);
+    return deploy(`${checking('owner.json')} ${PASSING} *is-active*) exit 3;;`, 'mine', ...options);
   };
   const { status, stderr, log } = withFormat(format, '--upgrade');
   expect([status, stderr]).toEqual([1, expect.stringContaining(why)]);

@@ -197,7 +197,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     client: ['session/', 'text/'],
     chat: ['values/', 'api/commands'],
     'gateway/sessions': 'types',
-    'protocol/wire': ['outbox', 'outbox-of-0.5', 'proof'],
+    'protocol/wire': ['outbox', 'proof'],
     'gateway/channels': ['channel'],
   },
   'gateway/irc': {

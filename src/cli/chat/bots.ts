@@ -1,3 +1,4 @@
+/** Commands that manage bots and webhooks. A new token or URL goes to standard output without other text. */
 import type { Threshold } from '../../chat/values/alerts';
 import { MAX_HEARTBEAT_SECONDS, MIN_EXPIRY_MINUTES, MIN_HEARTBEAT_SECONDS } from '../../chat/values/limits';
 import { HOST_ADMIN_NICK, nickName } from '../../chat/values/names';

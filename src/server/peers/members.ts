@@ -143,7 +143,9 @@ export class Members {
     const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? OLDEST_VERSION));
     if (role !== 'leader' || !hasLogId(chat.logId) || chat.isEnabled(version)) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
-    log('info', `enabling protocol version ${version}, as all servers support it`);
+    const why =
+      version > OLDEST_VERSION ? 'all servers support it' : 'this version serves no clients under an older one';
+    log('info', `enabling protocol version ${version}, as ${why}`);
     propose([encodeEntry({ type: 'version', version })]);
   }
 }

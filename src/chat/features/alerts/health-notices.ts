@@ -103,7 +103,7 @@ export function recordBackup(state: ChatState, round: number): void {
   if (last.size === 0 || round > last.of().round) last.put({ round, at: state.monotonicTime, time: state.time });
 }
 
-/** Returns the log entry that records a report. It leaves out the figures until all servers can read them. */
+/** Returns the log entry that records a report. A round of format 21 must not have the figures. */
 export function backupEntryOf(state: ChatState, report: BackupReport) {
   const hasFigures = (report.pointMs ?? report.bytes ?? report.keyMs) !== undefined && state.isPastFormat(21);
   return { ...report, type: hasFigures ? 'backup-figures' : 'backup-report' } as const;
