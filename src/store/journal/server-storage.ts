@@ -252,8 +252,8 @@ class ServerStorage extends KeptFiles implements Storage {
   }
 
   async raiseFormat(format: number): Promise<void> {
-    // In-memory storage has no journal and no owner.json to update.
-    if (this.journal) await this.writing(() => raiseFormat(this.disk, this.place, format));
+    // The calls take turns, because an old log switches twice in a row. In-memory storage has no journal, and so writes nothing.
+    await this.writing(() => this.inTurn(() => raiseFormat(this.disk, this.place, format)));
   }
 
   async close(): Promise<void> {

@@ -4,7 +4,7 @@
  * from round 20 on.
  * Running this test with SYNOD_REWRITE=1 writes the folder for the current format.
  */
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { encodeBatch, encodeEntry } from '../../../../src/protocol/wire/batch';
@@ -15,7 +15,7 @@ import { snapshotChunks } from '../../../../src/store/data-folder/snapshot-file'
 import { History } from '../../../../src/store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../../../src/store/history/segment';
 import { finish } from '../../../../src/store/journal/file-tasks';
-import { FORMAT, LOCK, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
+import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../../../../src/store/journal/folder';
 import { openStorage } from '../../../../src/store/journal/server-storage';
 import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
 
@@ -80,4 +80,15 @@ test.each(formats)('a data folder in format %s loads with its log and snapshot i
   const again = await openStorage(copy, IDENTITY);
   expect((await examine(again)).problems).toEqual([]);
   await again.close();
+});
+
+test.each([
+  [FORMAT - 1, FORMAT],
+  [FORMAT, FORMAT - 1],
+])('a folder that is raised to formats %i and %i at once ends with the higher one', async (...raised) => {
+  const copy = path.join(folder, raised.join('-'));
+  cpSync(path.join(KEPT, String(OLDEST_FORMAT)), copy, { recursive: true });
+  const storage = await openStorage(copy, IDENTITY);
+  await Promise.all(raised.map((format) => storage.raiseFormat(format))).finally(() => storage.close());
+  expect(JSON.parse(readFileSync(path.join(copy, OWNER), 'utf8'))).toMatchObject({ format: FORMAT, ...IDENTITY });
 });
