@@ -46,6 +46,7 @@ function bundle(outdir) {
     supported: { 'dynamic-import': false },
     // Every command reads the whole file, so it has no comments or indentation. Names and short lines keep stack traces useful.
     minifyWhitespace: true,
+    minifySyntax: true,
     lineLimit: 200,
     sourcemap: true,
     sourcesContent: false,
