@@ -1,5 +1,5 @@
 /** A stand-in for the version after this one, for tests and measurements of upgrades: this build with higher version numbers. */
-import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { FORMAT } from '../../../src/store/journal/folder';
@@ -19,10 +19,10 @@ export function installNextVersion(folder: string): string {
 }
 
 function raise(root: string, name: string, value: number): void {
-  const folder = path.join(root, 'dist/program');
-  const line = `var ${name} = ${value};`;
-  const files = readdirSync(folder).map((one) => path.join(folder, one));
-  const [file, ...others] = files.filter((one) => readFileSync(one, 'utf8').includes(line));
-  if (!file || others.length > 0) throw new Error(`${folder}: not just one file has "${line}"; run npm run build`);
-  writeFileSync(file, readFileSync(file, 'utf8').replace(line, `var ${name} = ${value + 1};`));
+  const assignment = new RegExp(`\\b${name}=\\s*${value}\\b`, 'g');
+  const file = path.join(root, 'dist/program/main.js');
+  const program = readFileSync(file, 'utf8');
+  if (program.match(assignment)?.length !== 1)
+    throw new Error(`${file}: does not set ${name} to ${value} just once; run npm run build`);
+  writeFileSync(file, program.replace(assignment, `${name}=${value + 1}`));
 }
