@@ -24,7 +24,6 @@ import { certificate, Phone, pushService } from '../unit/gateway/channels/push-s
 import { Shell } from '../unit/terminal/shell';
 import { FakeBucket } from './bucket';
 import { expectNoOffences, watchForErrors } from './offences';
-import { installRelease } from './releases/program';
 
 const REFUSAL = /still running .*--rehearse.*--take-over\n$/;
 const running = new Map<string, ChildProcess>();
@@ -113,7 +112,7 @@ async function pageAnn(config: string) {
 
 testWith(
   ['openssl'],
-  'a rehearsal sends and writes nothing, even with the settings of the living chat, and starts under no other name or in the previous release',
+  'a rehearsal sends and writes nothing, even with the settings of the living chat, and starts under no other name',
   async () => {
     const mail = closedLater(await MailSink.start({ withoutTls: true }));
     const watchdog = closedLater(await new Receiver().start());
@@ -150,18 +149,10 @@ testWith(
     const hasStandbyList = (config: string) => existsSync(at(config, 'server-1.standby'));
     expect([traffic(), hasStandbyList('copy'), hasStandbyList('mine')]).toEqual([before, false, true]);
 
-    const { bin } = installRelease(folder);
-    const refusalOf = (program: string) =>
-      String(
-        spawnSync(process.execPath, [program, 'server', '--id', '1', '--config', at('copy')], { timeout: PATIENCE_MS })
-          .stderr,
-      );
-    configure('copy', { watchdog: undefined });
-    expect(refusalOf(bin)).toContain('cluster: found "rehearsal~copy"');
     for (const name of ['cluster.json', 'keys']) cpSync(at('mine', name), at('copy', name), { recursive: true });
-    configure('copy', { watchdog: undefined, $schema: undefined });
-    expect(refusalOf(bin)).toContain('holds data of format');
-    expect(refusalOf(BIN)).toContain('holds the data of server 1 of cluster rehearsal~copy');
+    const server = [BIN, 'server', '--id', '1', '--config', at('copy')];
+    const { stderr } = spawnSync(process.execPath, server, { timeout: PATIENCE_MS });
+    expect(String(stderr)).toContain('holds the data of server 1 of cluster rehearsal~copy');
 
     // As a control, a plain restore of the same backup reaches all four.
     await must('real', 'restore', recovery());

@@ -133,7 +133,9 @@ export async function writeOwner(
 }
 
 /** Raises the format in owner.json, so that older versions refuse the folder. Never lowers it. @throws StorageError */
-export async function raiseFormat(disk: Disk, place: string, format: number): Promise<void> {
+export async function raiseFormat(disk: Disk, place: string, ofLog: number): Promise<void> {
+  // The simulator runs later protocol versions on this program, which must still be able to open the folder.
+  const format = Math.min(ofLog, FORMAT);
   const owner = await readOwner(disk, place);
   if ((await readJson(disk, OWNER)).format < format) await writeOwner(disk, place, owner, owner.state, '', format);
 }
