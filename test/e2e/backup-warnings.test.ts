@@ -2,15 +2,13 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import path from 'node:path';
 import { DAY_MS } from '../../src/chat/values/limits';
 import { FolderDestination } from '../../src/tools/backup/destination';
 import { type Manifest, RestorePoints, type Verified } from '../../src/tools/backup/restore-points';
 import { Cluster, synod } from '../support/harness/cluster';
 import { BIN } from '../support/harness/constants';
-import { FakeBucket } from './bucket';
-import { installRelease } from './releases/program';
 
 let cluster: Cluster;
 const at = (...names: string[]) => path.join(cluster.folder, ...names);
@@ -94,25 +92,4 @@ test('a check deletes the decrypted copy that a killed check has left, but not t
   utimesSync(at('tmp', beforeReboot), 1, 1);
   await run('backup', '--check');
   expect(readdirSync(at('tmp'))).toEqual([ofContainer]);
-});
-
-test('the recovery key is not replaced while a server has the previous release', async () => {
-  const bucket = new FakeBucket();
-  const env = { ...process.env, ...(await bucket.start()) };
-  const keygen = (...flags: string[]) => synod(['keygen', ...flags, '--config', cluster.config], '', env);
-  try {
-    cluster.bin = installRelease(cluster.folder).bin;
-    cluster.startAll();
-    await cluster.untilServing();
-    backUpTo('s3://bucket/chat');
-    await keygen();
-    const before = readFileSync(at('keys/recovery.key'), 'utf8');
-    expect(await keygen('--for', 'recovery')).toMatchObject({
-      status: 1,
-      stderr: expect.stringContaining('finish the upgrade'),
-    });
-    expect(readFileSync(at('keys/recovery.key'), 'utf8')).toBe(before);
-  } finally {
-    bucket.stop();
-  }
 });

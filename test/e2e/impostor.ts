@@ -4,7 +4,7 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { readMonitor } from '../../src/protocol/transport/connection';
 import type { KeyPair } from '../../src/protocol/transport/security';
 import { receiveAll } from '../../src/protocol/transport/sockets';
-import { encodeToClient, encodeToServer } from '../../src/protocol/wire/frames';
+import { encodeToClient, encodeToServer, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { createPeerCodec } from '../../src/protocol/wire/peer';
 
 const BETWEEN_LIES_MS = 10;
@@ -46,7 +46,9 @@ export class Impostor {
     const codec = createPeerCodec(config.cluster);
     const ballot = { counter, server: id };
     const beat = { type: 'Heartbeat', ballot, committed: counter, beat: 1, clients: 0 } as const;
-    const lie = Buffer.from(codec.encodePeer({ from: id, logId: '', requestId: 0, wallMs: 0, message: beat }));
+    const lie = Buffer.from(
+      codec.encodePeer({ from: id, logId: '', requestId: PROTOCOL_VERSION, wallMs: 0, message: beat }),
+    );
     impostor.lying = setInterval(() => void publisher.send(lie).catch(() => {}), BETWEEN_LIES_MS);
     void impostor.answer(replier, (request) => {
       const requested = codec.decodePeer(request);

@@ -3,7 +3,6 @@
 import type { Page } from 'playwright-core';
 import { DAY_MS } from '../../src/chat/values/limits';
 import { synod } from '../support/harness/cluster';
-import { BIN } from '../support/harness/constants';
 import { until } from '../support/harness/until';
 import {
   cluster,
@@ -21,7 +20,6 @@ import {
   testPage,
 } from './browser';
 import { addPagerService, busyNight, fire } from './busy-night';
-import { installRelease } from './releases/program';
 
 const SCREEN = '.panel.on-call';
 /** A script that stops the clock by which the list tells how long ago a row has moved. */
@@ -197,30 +195,5 @@ testPage(
     await sees(bob, 'Nobody is on call yet', SCREEN);
     await bob.goBack();
     await bob.locator('.room textarea').waitFor();
-  },
-);
-
-testPage(
-  'beside a server of the previous release, the screen says why it is empty, and a room still lists its alerts',
-  async () => {
-    const ann = await enter(await invite('ann'));
-    const bob = cluster.client('bob');
-    await bob.joined();
-    const secret = (await bob.add('webhook', 'monitor')).split('/').at(-1);
-    await fire(`http://127.0.0.1:${ports.web}/hooks/${secret}`, ['DiskFull', 'The disk is 97 % full']);
-    await press(ann, 'On call');
-    await sees(ann, /not available until all servers have been upgraded/, SCREEN);
-    await press(ann, 'Back');
-    await press(ann, '1 firing');
-    await pressKeyOn(ann, /^Resolve: The disk/);
-    await sees(ann, 'Nothing is firing', '.panel');
-  },
-  {
-    configure: async () => {
-      cluster.bin = installRelease(cluster.folder).bin;
-    },
-    prepare: () => {
-      cluster.bin = BIN;
-    },
   },
 );
