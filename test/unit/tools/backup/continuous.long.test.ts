@@ -11,7 +11,7 @@ import { freshRandom, systemTimers, thisMachine } from '../../../../src/lib/mach
 import type { Requester } from '../../../../src/protocol/transport/transport';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../../src/protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../../../src/protocol/wire/peer';
-import { FORMAT, OLDEST_FORMAT } from '../../../../src/store/journal/folder';
+import { FORMAT } from '../../../../src/store/journal/folder';
 import { addRestorePoint, type RestorePointOptions } from '../../../../src/tools/backup/continuous';
 import { FolderDestination } from '../../../../src/tools/backup/destination';
 import { withBackup } from '../../../../src/tools/backup/folder';
@@ -125,7 +125,7 @@ function withOrigin(answer: PeerEnvelope, origin: string): PeerEnvelope {
 }
 
 test.each([
-  [OLDEST_VERSION, OLDEST_FORMAT],
+  [OLDEST_VERSION, FORMAT - 1],
   [PROTOCOL_VERSION, FORMAT],
 ])(
   'a cluster on protocol version %d writes restore points in format %d, so that a release with that protocol version can read them',
